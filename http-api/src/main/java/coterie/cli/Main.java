@@ -110,6 +110,7 @@ public final class Main implements Runnable {
                         new KeysCommand(),
                         new ExportCommand(),
                         new ImportCommand(),
+                        new LockCommand(),
                         new StatusCommand(),
                         new RingCommand(),
                         new LeaveCommand(),

@@ -8,7 +8,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Sizes such as {@code 64MiB} and times such as {@code 500ms}. */
-final class Quantities {
+public final class Quantities {
 
     private static final Pattern NUMBER_AND_UNIT = Pattern.compile("([0-9]{1,15}) ?([A-Za-z]*)");
 
@@ -33,7 +33,7 @@ final class Quantities {
     }
 
     /** The time as {@link #time} reads it, likewise. */
-    static String timeText(long millis) {
+    public static String timeText(long millis) {
         Map<String, Long> units = new TreeMap<>();
         TIMES.forEach((name, time) -> units.put(name, time.toMillis()));
         return text(millis, units);
@@ -76,7 +76,7 @@ final class Quantities {
      *
      * @throws IllegalArgumentException where the text is no time
      */
-    static Duration time(String text) {
+    public static Duration time(String text) {
         Matcher matcher = NUMBER_AND_UNIT.matcher(text.strip());
         Duration unit = matcher.matches() ? TIMES.get(matcher.group(2)) : null;
         if (unit == null) {

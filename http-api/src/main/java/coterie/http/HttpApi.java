@@ -136,7 +136,12 @@ public final class HttpApi {
                 new NodeRoutes(self, parts.status(), repairRoutes, gate, meter, parts.registry());
         this.vertx = vertx;
         this.idleTimeout = parts.idleTimeout();
-        this.router = router(vertx, strong);
+        LockRoutes locks =
+                strongKeys == null
+                        ? null
+                        : new LockRoutes(
+                                new LockLoop(vertx, strongKeys), meter, admission, budget, gate);
+        this.router = router(vertx, strong, locks);
     }
 
     /**
@@ -181,7 +186,7 @@ public final class HttpApi {
         return meter.leaving();
     }
 
-    private Router router(Vertx vertx, @Nullable StrongRoutes strong) {
+    private Router router(Vertx vertx, @Nullable StrongRoutes strong, @Nullable LockRoutes locks) {
         Routes routes = new Routes(vertx, meter);
         // Patterns are tried in this order; values make up nearly all of the load.
         routes.at(
@@ -225,6 +230,7 @@ public final class HttpApi {
                 Served.reads(bare(exchange -> exchange.end(200, OPENAPI_TYPE, openApi))));
         planned(routes);
         strong(routes, strong);
+        locks(routes, locks);
         return routes.router();
     }
 
@@ -232,8 +238,19 @@ public final class HttpApi {
         routes.at("/", Served.later(HttpMethod.GET, HttpMethod.HEAD));
         routes.at("/v1/transactions/{id}", Served.later(HttpMethod.PUT));
         routes.at("/v1/snapshot", Served.later(HttpMethod.POST));
+    }
+
+    private void locks(Routes routes, @Nullable LockRoutes locks) {
+        String lock = "/v1/locks/{id}";
+        if (locks == null) {
+            routes.at(lock, Served.later(HttpMethod.POST, HttpMethod.PUT, HttpMethod.DELETE));
+            return;
+        }
         routes.at(
-                "/v1/locks/{id}", Served.later(HttpMethod.POST, HttpMethod.PUT, HttpMethod.DELETE));
+                lock,
+                Served.on(HttpMethod.POST, whileOpen(locks::take)),
+                Served.on(HttpMethod.PUT, whileOpen(locks::renew)),
+                Served.on(HttpMethod.DELETE, whileOpen(locks::release)));
     }
 
     private void strong(Routes routes, @Nullable StrongRoutes strong) {

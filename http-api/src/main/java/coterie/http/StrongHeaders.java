@@ -1,10 +1,13 @@
 package coterie.http;
 
 import coterie.replication.register.Condition;
+import coterie.replication.register.Fence;
 import coterie.replication.register.Version;
 import coterie.ring.Key;
 import io.vertx.core.MultiMap;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** What the headers of a request to a strong key may say. */
@@ -20,7 +23,12 @@ final class StrongHeaders {
                     RequestHeaders.CONTEXT,
                     RequestHeaders.SESSION);
 
-    private static final List<String> PLANNED = List.of("Coterie-Request-Id", "Coterie-Fence");
+    private static final List<String> PLANNED = List.of("Coterie-Request-Id");
+
+    private static final String FENCE = "Coterie-Fence";
+
+    /** A lock's name is made of what a bucket's is; more digits are above any token. */
+    private static final Pattern FENCED = Pattern.compile("([^=]+)=([0-9]{1,19})");
 
     private static final String IF_MATCH = "If-Match";
     private static final String IF_NONE_MATCH = "If-None-Match";
@@ -92,6 +100,61 @@ final class StrongHeaders {
                             + " gave it: no list, no *, no weak tag");
         }
         return version;
+    }
+
+    /**
+     * The lock's token with which a request comes, or null.
+     *
+     * @throws RequestRefused where it is none
+     */
+    static @Nullable Fence fence(MultiMap headers) {
+        String text = RequestHeaders.only(headers, FENCE);
+        if (text == null) {
+            return null;
+        }
+        Matcher matcher = FENCED.matcher(text);
+        if (matcher.matches() && Key.isBucket(matcher.group(1))) {
+            long token = Long.parseUnsignedLong(matcher.group(2));
+            if (token >= 0) {
+                return new Fence(matcher.group(1), token);
+            }
+        }
+        throw RequestRefused.badRequest(
+                FENCE
+                        + " is '"
+                        + text
+                        + "', but must be NAME=TOKEN: the lock's name, 1 to "
+                        + Key.MAX_BUCKET_LENGTH
+                        + " of A-Za-z0-9._-, and its token, from 0 to "
+                        + Long.MAX_VALUE);
+    }
+
+    /**
+     * Refuses a token where there is no key that could remember it.
+     *
+     * @throws RequestRefused where there is one
+     */
+    static void refuseFence(MultiMap headers) {
+        if (headers.contains(FENCE)) {
+            throw RequestRefused.badRequest(
+                    FENCE + " goes with a read or a change of one key, not with a listing");
+        }
+    }
+
+    /**
+     * Why a request was kept out.
+     *
+     * @param by what has touched the key
+     */
+    static Problem fenced(MultiMap headers, Key key, Fence by) {
+        String fence = FENCE + " is " + headers.get(FENCE) + ", but '" + key + "' ";
+        Fence own = fence(headers);
+        return own != null && own.lock().equals(by.lock())
+                ? Problem.of(ProblemCode.FENCED, fence + "has met the token " + by.token())
+                        .with("token", by.token())
+                : Problem.of(
+                        ProblemCode.CONFLICT,
+                        fence + "is guarded by the lock '" + by.lock() + "', and by no other");
     }
 
     /** The entity tag of a version. */

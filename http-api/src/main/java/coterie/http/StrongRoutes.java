@@ -5,6 +5,7 @@ import coterie.replication.api.StrongKeys;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.register.Condition;
+import coterie.replication.register.Fence;
 import coterie.replication.register.Version;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
@@ -44,32 +45,36 @@ final class StrongRoutes {
                             + ", but a strong key has no siblings: only its value is served");
         }
         long timeoutNanos = RequestHeaders.timeoutNanos(exchange.headers());
-        ask(exchange, new StrongRequest(key, null, timeoutNanos), null);
+        Fence fence = StrongHeaders.fence(exchange.headers());
+        ask(exchange, new StrongRequest(key, null, fence, timeoutNanos), null);
     }
 
     void put(Exchange exchange, RequestTarget target) {
         Key key = key(exchange, target);
         Condition condition = StrongHeaders.condition(exchange.headers());
+        Fence fence = StrongHeaders.fence(exchange.headers());
         long timeoutNanos = RequestHeaders.timeoutNanos(exchange.headers());
         contents.read(
                 exchange,
                 (content, body) -> {
                     StrongRequest.Change change = new StrongRequest.Change(condition, content);
-                    ask(exchange, new StrongRequest(key, change, timeoutNanos), body);
+                    ask(exchange, new StrongRequest(key, change, fence, timeoutNanos), body);
                 });
     }
 
     void delete(Exchange exchange, RequestTarget target) {
         Key key = key(exchange, target);
         Condition condition = StrongHeaders.condition(exchange.headers());
+        Fence fence = StrongHeaders.fence(exchange.headers());
         long timeoutNanos = RequestHeaders.timeoutNanos(exchange.headers());
         StrongRequest.Change change = new StrongRequest.Change(condition, null);
-        ask(exchange, new StrongRequest(key, change, timeoutNanos), null);
+        ask(exchange, new StrongRequest(key, change, fence, timeoutNanos), null);
     }
 
     void list(Exchange exchange, RequestTarget target) {
         String bucket = KeyPath.bucket(target.path());
         StrongHeaders.refuseOthers(exchange.headers());
+        StrongHeaders.refuseFence(exchange.headers());
         long timeoutNanos = RequestHeaders.timeoutNanos(exchange.headers());
         list.list(exchange, target, bucket, null, timeoutNanos, keys::listStrong);
     }
@@ -88,7 +93,7 @@ final class StrongRoutes {
                 body,
                 timeoutNanos ->
                         keys.strong(
-                                new StrongRequest(request.key(), request.change(), timeoutNanos),
+                                request.within(timeoutNanos),
                                 outcome -> {
                                     BodyReader.releaseIfAny(body);
                                     exchange.onLoop(() -> answer(exchange, request, outcome));
@@ -116,6 +121,9 @@ final class StrongRoutes {
                     exchange.problem(
                             StrongHeaders.failedCondition(
                                     exchange.headers(), request.key(), failed.present()));
+            case StrongOutcome.Fenced fenced ->
+                    exchange.problem(
+                            StrongHeaders.fenced(exchange.headers(), request.key(), fenced.by()));
             case Failure failure -> {
                 boolean isWrite = request.change() != null;
                 if (isWrite) {

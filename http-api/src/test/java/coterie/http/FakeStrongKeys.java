@@ -9,16 +9,20 @@ import coterie.replication.register.Condition;
 import coterie.replication.register.Version;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Strong keys in memory, which answer from a thread of their own, as a shard would. */
 public final class FakeStrongKeys implements StrongKeys {
+
+    private static final Duration PATIENCE = Duration.ofSeconds(20);
 
     private final TreeMap<Key, StrongOutcome.Found> values = new TreeMap<>();
     private long writes;
@@ -34,6 +38,7 @@ public final class FakeStrongKeys implements StrongKeys {
     @Override
     public synchronized void strong(StrongRequest request, Consumer<StrongOutcome> listener) {
         requests.add(request);
+        notifyAll();
         StrongRequest.Change change = request.change();
         StrongOutcome.Found present = values.get(request.key());
         StrongOutcome outcome;
@@ -46,6 +51,18 @@ public final class FakeStrongKeys implements StrongKeys {
             outcome = change(request.key(), change, present);
         }
         Thread.ofVirtual().start(() -> listener.accept(outcome));
+    }
+
+    /** Waits until so many requests have come, and fails where they do not. */
+    public synchronized void awaitRequests(int count) throws InterruptedException {
+        long end = System.nanoTime() + PATIENCE.toNanos();
+        while (requests.size() < count) {
+            long leftMillis = TimeUnit.NANOSECONDS.toMillis(end - System.nanoTime());
+            if (leftMillis <= 0) {
+                throw new AssertionError("only " + requests.size() + " requests came");
+            }
+            wait(leftMillis);
+        }
     }
 
     private StrongOutcome change(

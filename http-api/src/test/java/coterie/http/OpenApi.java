@@ -64,7 +64,7 @@ final class OpenApi {
 
     private static @Nullable JsonNode operation(String method, String target) {
         String path = target.replaceFirst("^http://[^/]*", "").replaceFirst("(?s)\\?.*", "");
-        JsonNode paths = (path.startsWith("/v1/strong/") ? STRONG : DOCUMENT).get("paths");
+        JsonNode paths = (path.matches("/v1/(strong|locks)/.*") ? STRONG : DOCUMENT).get("paths");
         for (Map.Entry<String, JsonNode> entry : paths.properties()) {
             String pattern =
                     entry.getKey()

@@ -32,6 +32,9 @@ class StrongBadInputTest {
         assertProblem(api.request("GET", K + "?replica=n1"), 400, "bad-request", "'replica'");
         assertProblem(api.put(K + "?x=1", "x"), 400, "bad-request", "'x'");
         assertProblem(api.request("GET", "/v1/strong/b?limit=0"), 400, "bad-request", "'0'");
+        String locks = "bucket '~locks'";
+        assertProblem(api.request("GET", "/v1/strong/~locks/x"), 400, "bad-request", locks);
+        assertProblem(api.request("GET", "/v1/strong/%7Elocks"), 400, "bad-request", locks);
         RawClient.Response tooLong = api.put("/v1/strong/b/" + "k".repeat(401), "x");
         assertProblem(tooLong, 414, "key-too-long", "401", "400");
         RawClient.Response post = api.request("POST", K);
@@ -97,11 +100,43 @@ class StrongBadInputTest {
     @Test
     void headersThatComeLaterAreNotIgnored() {
         refusedEverywhere("Coterie-Request-Id: r1", 501, "not-implemented");
-        refusedEverywhere("Coterie-Fence: lock=17", 501, "not-implemented");
         assertProblem(
                 api.send("PUT", "/v1/transactions/t1", "{}"), 501, "not-implemented", "not built");
         assertProblem(api.send("POST", "/v1/snapshot", "{}"), 501, "not-implemented", "not built");
-        assertProblem(api.send("POST", "/v1/locks/l1", "{}"), 501, "not-implemented", "not built");
+    }
+
+    @Test
+    void aFenceIsTheNameOfALockAndItsToken() {
+        for (String fence :
+                new String[] {
+                    "",
+                    "lock",
+                    "=17",
+                    "lock=",
+                    "lock=-1",
+                    "lock=+1",
+                    "lock= 17",
+                    "lock=1=7",
+                    "lock=x",
+                    "a b=17",
+                    "x".repeat(65) + "=17",
+                    "lock=9223372036854775808",
+                    "lock=10000000000000000000",
+                }) {
+            String header = "Coterie-Fence: " + fence;
+            String[] expected = {"Coterie-Fence is '" + fence + "'", "NAME=TOKEN", "64", "807"};
+            assertProblem(api.request("GET", K, header), 400, "bad-request", expected);
+            assertProblem(api.put(K, "x", header), 400, "bad-request", expected);
+            assertProblem(api.request("DELETE", K, header), 400, "bad-request", expected);
+        }
+        String[] twice = {"Coterie-Fence: lock=1", "Coterie-Fence: lock=2"};
+        assertProblem(api.put(K, "x", twice), 400, "bad-request", "Coterie-Fence is given more");
+        assertProblem(
+                api.request("GET", "/v1/strong/b", "Coterie-Fence: lock=17"),
+                400,
+                "bad-request",
+                "Coterie-Fence",
+                "listing");
     }
 
     private void refusedEverywhere(String header, int status, String code) {
@@ -135,6 +170,9 @@ class StrongBadInputTest {
                         method + " /v1/strong/b/k is not built yet");
             }
             assertProblem(without.request("GET", "/v1/strong/b"), 501, "not-implemented");
+            for (String method : new String[] {"POST", "PUT", "DELETE"}) {
+                assertProblem(without.request(method, "/v1/locks/l"), 501, "not-implemented");
+            }
         }
     }
 }

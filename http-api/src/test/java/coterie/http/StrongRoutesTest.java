@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaReport;
 import coterie.replication.api.Failure.ReplicaState;
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.register.Fence;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
 import java.util.List;
@@ -222,6 +224,37 @@ class StrongRoutesTest {
         assertThat(strong.requests.getLast().timeoutNanos()).isEqualTo(60_000_000_000L);
         api.put(K, "x");
         assertThat(strong.requests.getLast().timeoutNanos()).isEqualTo(5_000_000_000L);
+    }
+
+    @Test
+    void aFenceReachesTheStore() {
+        api.request("GET", K, "Coterie-Fence: orders=9223372036854775807");
+        assertThat(strong.requests.getLast().fence())
+                .isEqualTo(new Fence("orders", Long.MAX_VALUE));
+        api.put(K, "x", "Coterie-Fence: orders=0");
+        assertThat(strong.requests.getLast().fence()).isEqualTo(new Fence("orders", 0));
+        api.request("DELETE", K, "Coterie-Fence: a.B_c-1=17");
+        assertThat(strong.requests.getLast().fence()).isEqualTo(new Fence("a.B_c-1", 17));
+        api.put(K, "x");
+        assertThat(strong.requests.getLast().fence()).isNull();
+    }
+
+    @Test
+    void whoComesWithALowerTokenIsToldTheHighest() {
+        for (String method : new String[] {"GET", "PUT", "DELETE"}) {
+            strong.next = new StrongOutcome.Fenced(new Fence("orders", 18));
+            RawClient.Response late = api.request(method, K, "Coterie-Fence: orders=17");
+            assertProblem(late, 412, "fenced", "Coterie-Fence is orders=17", "'b/k'", "18");
+            assertThat(late.json().get("token").asLong()).isEqualTo(18);
+        }
+    }
+
+    @Test
+    void oneLockGuardsAKey() {
+        strong.next = new StrongOutcome.Fenced(new Fence("orders", 18));
+        RawClient.Response other = api.put(K, "x", "Coterie-Fence: carts=19");
+        assertProblem(other, 409, "conflict", "Coterie-Fence is carts=19", "'orders'");
+        assertThat(other.json().has("token")).isFalse();
     }
 
     @Test

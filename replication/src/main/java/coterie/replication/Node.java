@@ -9,6 +9,7 @@ import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.StrongKeys;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.WriteOutcome;
@@ -42,6 +43,7 @@ import coterie.storage.ShardMap;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,7 +54,7 @@ import org.jspecify.annotations.Nullable;
  * up; there is therefore no way to stop one but to drop it, with its environments.
  */
 public final class Node
-        implements NodePort, KeyValueStore, ClusterView, ClusterChanges, PeerListener {
+        implements NodePort, KeyValueStore, StrongKeys, ClusterView, ClusterChanges, PeerListener {
 
     private final NodeId self;
     private final Partitioner partitioner;
@@ -167,11 +169,33 @@ public final class Node
 
     @Override
     public void list(ListRequest request, Consumer<ListOutcome> listener) {
-        Shard shard = shards.get(Math.floorMod(request.bucket().hashCode(), shards.size()));
+        Shard shard = shardOf(request);
         shard.post(() -> shard.coordinator().list(request, listener));
     }
 
-    /** Reads or changes a strong key; as {@link coterie.replication.api.StrongKeys#strong}. */
+    private Shard shardOf(ListRequest request) {
+        return shards.get(Math.floorMod(request.bucket().hashCode(), shards.size()));
+    }
+
+    /**
+     * Finds out on which disk this node keeps its part of the strong keys. It takes part once the
+     * cluster has agreed on that. To be called before the start.
+     *
+     * @param listener hears of the disk's id once it is durable, and again whenever the node has
+     *     found out that it forgot something; on the first shard's mailbox
+     */
+    public void findDisk(LongConsumer listener) {
+        shards.forEach(shard -> shard.strongPartitions().awaitDisk());
+        roles.findDisk(listener);
+    }
+
+    @Override
+    public void listStrong(ListRequest request, Consumer<ListOutcome> listener) {
+        Shard shard = shardOf(request);
+        shard.post(() -> shard.strongCoordinator().list(request, listener));
+    }
+
+    @Override
     public void strong(StrongRequest request, Consumer<StrongOutcome> listener) {
         Shard shard = shardOf(request.key());
         shard.post(() -> shard.strongCoordinator().request(request, listener));
@@ -203,7 +227,7 @@ public final class Node
             case Request.ForwardWrite write -> shardOf(write.key());
             case Request.ListKeys list -> shardOf(list.partition());
             case Request.Probe probe -> shardOf(probe.partition());
-            case RegisterRequest<?> register -> shardOf(register.key());
+            case RegisterRequest<?> register -> shardOf(register.partition(partitioner));
             case RepairRequest<?> repair -> shardOf(repair.partition());
         };
     }
@@ -311,7 +335,7 @@ public final class Node
 
     /** How far the shards are with what they fetch and hand over. From any thread. */
     public List<TransferStatus> transfers() {
-        return shards.stream().map(shard -> shard.transfers().status()).toList();
+        return shards.stream().map(shard -> shard.progress()).toList();
     }
 
     /** All have come to the epoch: what this node is to hold can be fetched now. */

@@ -21,6 +21,7 @@ import coterie.replication.shard.Environment;
 import coterie.ring.NodeId;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +34,7 @@ import org.jspecify.annotations.Nullable;
 final class NodeRoles {
 
     private final Shard first;
+    private final OwnDisk disk;
     private final Reachability reachability;
     private final @Nullable Agreement agreement;
     private final @Nullable RingDuties duties;
@@ -49,7 +51,8 @@ final class NodeRoles {
         this.agreement = agreement;
         this.reachability = new Reachability(node, first);
         Environment environment = first.context().environment();
-        OwnShards own = new OwnShards(node, shards, agreement);
+        this.disk = new OwnDisk(shards);
+        OwnShards own = new OwnShards(node, shards, disk, agreement);
         this.duties =
                 agreement == null
                         ? null
@@ -118,6 +121,11 @@ final class NodeRoles {
         } else {
             tell(agreement, role -> role.propose(command, timeoutNanos, listener));
         }
+    }
+
+    /** Looks for the disk's id; see {@link OwnDisk#find}. */
+    void findDisk(LongConsumer listener) {
+        first.post(() -> disk.find(listener));
     }
 
     AgreementView agreement() {

@@ -19,11 +19,13 @@ final class OwnShards implements RingPort, RollbackPort {
 
     private final Node node;
     private final List<Shard> shards;
+    private final OwnDisk disk;
     private final @Nullable Agreement agreement;
     private final boolean beganEmpty;
     private long updatesSeen;
 
-    OwnShards(Node node, List<Shard> shards, @Nullable Agreement agreement) {
+    OwnShards(Node node, List<Shard> shards, OwnDisk disk, @Nullable Agreement agreement) {
+        this.disk = disk;
         this.node = node;
         this.shards = shards;
         this.agreement = agreement;
@@ -97,6 +99,11 @@ final class OwnShards implements RingPort, RollbackPort {
             return;
         }
         first.context().happened(Event.FOLDER_ROLLED_BACK);
+        disk.forget(() -> haveForgotten(durable));
+    }
+
+    private void haveForgotten(Runnable durable) {
+        Shard first = shards.getFirst();
         List<Shard> left = new ArrayList<>(shards);
         for (Shard shard : shards) {
             Runnable done =

@@ -7,6 +7,7 @@ import coterie.replication.message.RegisterRequest;
 import coterie.replication.message.RepairRequest;
 import coterie.replication.message.Reply;
 import coterie.replication.message.Request;
+import coterie.replication.message.TransferStatus;
 import coterie.replication.repair.AntiEntropy;
 import coterie.replication.repair.ExchangePartner;
 import coterie.replication.repair.RepairContext;
@@ -21,6 +22,8 @@ import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.shard.ShardParts;
 import coterie.replication.strong.StrongCoordinator;
+import coterie.replication.strong.StrongListing;
+import coterie.replication.strong.StrongPartitions;
 import coterie.replication.strong.StrongReplica;
 import coterie.replication.transfer.Transfers;
 import coterie.ring.NodeId;
@@ -41,6 +44,7 @@ public final class Shard {
     private final Replica replica;
     private final Coordinator coordinator;
     private final StrongReplica strongReplica;
+    private final StrongPartitions strongPartitions;
     private final StrongCoordinator strongCoordinator;
     private final Fence fence;
     private final HintDelivery hintDelivery;
@@ -63,6 +67,7 @@ public final class Shard {
         this.replica = new Replica(context, completeness);
         this.coordinator = new Coordinator(context, replica, forgotten);
         this.strongReplica = new StrongReplica(context);
+        this.strongPartitions = new StrongPartitions(context, partitions);
         this.strongCoordinator = new StrongCoordinator(context, strongReplica);
         this.fence = new Fence(context, coordinator, this::serve);
         this.hintDelivery = new HintDelivery(context);
@@ -77,6 +82,7 @@ public final class Shard {
 
     /** Begins what it does of its own accord. */
     void start() {
+        strongPartitions.ringChanged();
         hintDelivery.start();
         antiEntropy.start();
         tombstones.start();
@@ -90,7 +96,10 @@ public final class Shard {
      * @param next no older than what it went by
      */
     public void adopt(AgreedState next) {
-        if (context.rings().adopt(next)) {
+        if (!context.rings().adopt(next)) {
+            strongPartitions.agreed();
+        } else {
+            strongPartitions.ringChanged(); // before others may say that all is fetched
             antiEntropy.ringChanged();
             tombstones.ringChanged();
             transfers.ringChanged();
@@ -118,6 +127,10 @@ public final class Shard {
                     context.reply(from, new Reply.Present(probe.id(), context.epoch()));
             case RegisterRequest.Ask ask ->
                     strongReplica.answer(ask, reply -> context.reply(from, reply));
+            case RegisterRequest.Fetch fetch ->
+                    strongPartitions.tell(fetch, reply -> context.reply(from, reply));
+            case RegisterRequest.ListRegisters list ->
+                    new StrongListing(context).answer(list, reply -> context.reply(from, reply));
             case RegisterRequest.Propose propose -> strongCoordinator.proposed(from, propose);
             case RepairRequest<?> repair -> partner.serve(from, repair);
         }
@@ -163,6 +176,11 @@ public final class Shard {
         return strongCoordinator;
     }
 
+    /** This node's part in the strong keys of each partition. */
+    public StrongPartitions strongPartitions() {
+        return strongPartitions;
+    }
+
     public AntiEntropy antiEntropy() {
         return antiEntropy;
     }
@@ -173,6 +191,12 @@ public final class Shard {
 
     Scrub scrub() {
         return scrub;
+    }
+
+    /** How far it is with all that it has to fetch and to hand over; from any thread. */
+    TransferStatus progress() {
+        TransferStatus status = transfers.status();
+        return status.plusFetches(strongPartitions.left());
     }
 
     /** What this shard has to fetch and to hand over while the ring changes. */

@@ -2,6 +2,7 @@ package coterie.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.replication.agreed.Command;
 import coterie.replication.message.Remembered;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.NodeSettings;
@@ -14,7 +15,9 @@ import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
 import coterie.storage.version.Dot;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -207,5 +210,34 @@ class PutBackFolderTest {
         troupe.pass(2_000);
 
         assertThat(troupe.node("n1").isVerified()).isTrue();
+    }
+
+    /** It has to learn again what was chosen, and with another disk: a change of the ring waits. */
+    @Test
+    void anOldFolderNeverCountsAsOneThatKnowsAllStrongKeys() {
+        for (String node : List.of("n1", "n2", "n3")) {
+            troupe.node(node)
+                    .findDisk(disk -> troupe.agree(new Command.SetDisk(Troupe.id(node), disk)));
+        }
+        troupe.pass(100);
+        troupe.stop("n1");
+        Troupe.Folder copy = troupe.copy("n1");
+        troupe.start("n1");
+        troupe.pass(2_000);
+        troupe.stop("n1");
+        troupe.putBack("n1", copy);
+        troupe.join("n4");
+        AtomicInteger lost = new AtomicInteger();
+        troupe.onArrival(
+                (_, message) -> !(message instanceof Remembered) || lost.incrementAndGet() > 2);
+
+        troupe.start("n1");
+        List<Long> disks = new ArrayList<>();
+        troupe.node("n1").findDisk(disks::add);
+        for (int millis = 0; millis < 3_000; millis++) {
+            assertThat(troupe.status("n1").fetchesLeft()).as("after %d ms", millis).isPositive();
+            troupe.pass(1);
+        }
+        assertThat(disks).doesNotHaveDuplicates().hasSize(2);
     }
 }

@@ -1,6 +1,8 @@
 package coterie.replication;
 
 import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.Applied;
+import coterie.replication.agreed.Command;
 import coterie.replication.message.Message;
 import coterie.replication.message.TransferStatus;
 import coterie.replication.rollback.Lives;
@@ -12,13 +14,13 @@ import coterie.replication.shard.NodeSettings;
 import coterie.replication.shard.RepairSettings;
 import coterie.replication.shard.ShardParts;
 import coterie.ring.Arrival;
+import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
 import coterie.ring.RingChange;
-import coterie.ring.Verdict;
 import coterie.storage.Held;
 import coterie.storage.Mailbox;
 import coterie.storage.Merge;
@@ -64,13 +66,13 @@ public final class Troupe {
     private final List<Event> events = new ArrayList<>();
     private final Spoken spoken = new Spoken();
     private BiPredicate<NodeId, Message> onArrival = (_, _) -> true;
-    private Membership membership;
+    private AgreedState agreed;
 
     /** A cluster of so many nodes, all of which run. */
     public Troupe(int nodes, int partitions) {
         List<Member> members =
                 IntStream.rangeClosed(1, nodes).mapToObj(i -> Member.of(id("n" + i))).toList();
-        membership = Membership.founding(Ring.founding(members, partitions));
+        agreed = AgreedState.founding(Ring.founding(members, partitions));
         members.forEach(member -> start(member.id().value()));
     }
 
@@ -92,7 +94,7 @@ public final class Troupe {
             shard =
                     new SimulatedShard(
                             disks.computeIfAbsent(self, _ -> new SimulatedDisk()),
-                            membership.ring().partitioner(),
+                            membership().ring().partitioner(),
                             StorageSettings.defaults(1).withReserveBytes(0).withHintBytes(1 << 20),
                             time.world(
                                     mailbox,
@@ -110,7 +112,7 @@ public final class Troupe {
             node =
                     new Node(
                             self,
-                            agreed(),
+                            agreed,
                             settings,
                             List.of(new ShardParts(mailbox, this, shard.engine(), events::add)),
                             null,
@@ -182,10 +184,6 @@ public final class Troupe {
         }
     }
 
-    private AgreedState agreed() {
-        return new AgreedState(membership, new TreeMap<>(), new TreeMap<>());
-    }
-
     /** Starts a node on the disk that it has, or on an empty one. */
     public void start(String name) {
         Actor actor = new Actor(id(name));
@@ -238,7 +236,7 @@ public final class Troupe {
             pass(20);
         }
         SimulatedDisk disk = Objects.requireNonNull(disks.get(id(name)));
-        if (!disk.corrupt(membership.ring().partitioner().of(key), key)) {
+        if (!disk.corrupt(membership().ring().partitioner().of(key), key)) {
             throw new IllegalArgumentException(name + " holds nothing of " + key);
         }
     }
@@ -284,12 +282,19 @@ public final class Troupe {
         time.pass(millis);
     }
 
-    /** A change begins, and all that run adopt it. */
-    public void begin(RingChange change) {
-        if (!(membership.propose(change, 1) instanceof Verdict.Accepted accepted)) {
-            throw new IllegalArgumentException("rejected: " + change);
+    /** The cluster agrees on something, and all that run adopt it. */
+    public void agree(Command command) {
+        Applied applied = agreed.apply(command);
+        if (applied.rejected() != null) {
+            throw new IllegalArgumentException(command + ": " + applied.rejected());
         }
-        adopt(accepted.next());
+        agreed = applied.state();
+        actors.values().forEach(actor -> actor.node.adopt(agreed));
+    }
+
+    public void begin(RingChange change) {
+        agree(new Command.Begin(change, null));
+        pass(1);
     }
 
     /** A node joins. */
@@ -299,37 +304,30 @@ public final class Troupe {
 
     /** The next step of the change is taken, whether or not anybody is ready. */
     public void advance() {
-        adopt(membership.advanced());
+        agree(new Command.Advance(membership().epoch()));
+        pass(1);
     }
 
     public void cancel() {
-        if (!(membership.cancel() instanceof Verdict.Accepted accepted)) {
-            throw new IllegalStateException("nothing to cancel");
-        }
-        adopt(accepted.next());
+        agree(new Command.Cancel());
+        pass(1);
     }
 
     /** The cluster has heard that the node has dropped what it had to drop. */
     public void dropped(String name) {
-        adopt(
-                membership.dropped(
-                        id(name), Objects.requireNonNull(membership.dropping().get(id(name)))));
-    }
-
-    private void adopt(Membership next) {
-        membership = next;
-        actors.values().forEach(actor -> actor.node.adopt(agreed()));
+        Epoch since = Objects.requireNonNull(membership().dropping().get(id(name)));
+        agree(new Command.Dropped(id(name), since));
         pass(1);
     }
 
     /** Every member is told that all have come to this epoch. */
     public void allMayFetch() {
-        actors.values().forEach(actor -> actor.node.mayFetch(membership.epoch()));
+        actors.values().forEach(actor -> actor.node.mayFetch(membership().epoch()));
         pass(1);
     }
 
     public Membership membership() {
-        return membership;
+        return agreed.membership();
     }
 
     public TransferStatus status(String name) {
@@ -394,7 +392,7 @@ public final class Troupe {
 
     /** The ring to which the change under way leads, or the settled one. */
     public Ring next() {
-        var change = membership.undertaking();
-        return change == null ? membership.ring() : change.next();
+        var change = membership().undertaking();
+        return change == null ? membership().ring() : change.next();
     }
 }

@@ -17,6 +17,9 @@ public final class Key implements Comparable<Key> {
     /** The most characters that a bucket may have; the least is 1. */
     public static final int MAX_BUCKET_LENGTH = 64;
 
+    /** Begins the names of the store's own buckets, which no client can name. */
+    public static final char OWN_BUCKET = '~';
+
     private final String bucket;
     private final byte[] bytes;
     private final long hash;
@@ -30,14 +33,15 @@ public final class Key implements Comparable<Key> {
     /**
      * A key of a bucket.
      *
-     * @param bucket 1 to {@value #MAX_BUCKET_LENGTH} of {@code A-Za-z0-9._-}
+     * @param bucket 1 to {@value #MAX_BUCKET_LENGTH} of {@code A-Za-z0-9._-}; one of the store's
+     *     own has {@value #OWN_BUCKET} before them
      * @param key 1 to {@value #MAX_KEY_BYTES} bytes of any value; handed over, not copied: the
      *     caller must not write to the array afterwards
      * @throws IllegalArgumentException naming the offender and the rule, where one of them breaks
      *     it
      */
     public static Key of(String bucket, byte[] key) {
-        if (!isBucket(bucket)) {
+        if (!isBucket(bucket) && !isOwnBucket(bucket)) {
             throw new IllegalArgumentException(
                     "bucket '"
                             + bucket
@@ -53,7 +57,8 @@ public final class Key implements Comparable<Key> {
     }
 
     /**
-     * Whether a text can name a bucket: 1 to {@value #MAX_BUCKET_LENGTH} of {@code A-Za-z0-9._-}.
+     * Whether a client can name a bucket so: 1 to {@value #MAX_BUCKET_LENGTH} of {@code
+     * A-Za-z0-9._-}.
      */
     public static boolean isBucket(String text) {
         if (text.isEmpty() || text.length() > MAX_BUCKET_LENGTH) {
@@ -65,6 +70,13 @@ public final class Key implements Comparable<Key> {
             }
         }
         return true;
+    }
+
+    /** Whether this names one of the store's own buckets. */
+    public static boolean isOwnBucket(String text) {
+        return text.length() <= MAX_BUCKET_LENGTH
+                && text.indexOf(OWN_BUCKET) == 0
+                && isBucket(text.substring(1));
     }
 
     private static boolean isPlain(int c) {

@@ -21,6 +21,7 @@ public final class Ring {
     private final Partitioner partitioner;
     private final List<Member> members;
     private final List<NodeId> owners;
+    private final int claimingMembers;
     private final PreferenceLists preferenceLists;
 
     private Ring(
@@ -29,6 +30,7 @@ public final class Ring {
         this.partitioner = new Partitioner(owners.size());
         this.members = members.stream().sorted().toList();
         this.owners = List.copyOf(owners);
+        this.claimingMembers = (int) members.stream().filter(Member::claims).count();
         this.preferenceLists = new PreferenceLists(claimants, claimants.numbers(owners));
     }
 
@@ -37,6 +39,7 @@ public final class Ring {
         this.partitioner = same.partitioner;
         this.members = same.members;
         this.owners = same.owners;
+        this.claimingMembers = same.claimingMembers;
         this.preferenceLists = same.preferenceLists;
     }
 
@@ -127,7 +130,7 @@ public final class Ring {
 
     /** How many members may hold partitions: all but the standbys. */
     public int claimingMembers() {
-        return (int) members.stream().filter(Member::claims).count();
+        return claimingMembers;
     }
 
     /** The number of this ring. */

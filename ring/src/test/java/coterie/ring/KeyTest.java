@@ -44,6 +44,18 @@ class KeyTest {
                 .withMessageContaining("'a/b'");
     }
 
+    @Test
+    void theStoresOwnBucketsAreNoneThatAClientCanName() {
+        String longest = "~" + "b".repeat(Key.MAX_BUCKET_LENGTH - 1);
+        for (String own : new String[] {"~locks", longest}) {
+            assertThat(key(own, "k").bucket()).isEqualTo(own);
+            assertThat(Key.isBucket(own)).isFalse();
+        }
+        for (String none : new String[] {"~", "~~b", "b~", "~/", longest + "b"}) {
+            assertThatIllegalArgumentException().isThrownBy(() -> key(none, "k"));
+        }
+    }
+
     private static Key key(String bucket, String key) {
         return Key.of(bucket, key.getBytes(StandardCharsets.UTF_8));
     }

@@ -116,10 +116,10 @@ public interface StorageEngine {
     void scanCells(CellScan scan, Consumer<CellScan.@Nullable Page> listener);
 
     /**
-     * Reads the next keys of a bucket in one partition whose cells are listed, in byte order and as
-     * far as they are synced.
+     * Reads the next cells of a bucket in one partition that are listed, in the byte order of their
+     * keys and as far as they are synced.
      */
-    void listCells(Listing listing, Consumer<Listing.@Nullable Page> listener);
+    void listCells(CellListing listing, Consumer<CellListing.@Nullable Page> listener);
 
     /**
      * Whether the shard may have forgotten all that it ever held: it was made by this start of the

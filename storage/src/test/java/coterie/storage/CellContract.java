@@ -208,14 +208,29 @@ public abstract class CellContract {
     void aListingThatResumesBeforeItsPrefixBeginsWithIt() {
         probe.change(PARTITION, put(KEYS.get(0), "v"));
         probe.change(PARTITION, put(KEYS.get(1), "v"));
-        List<byte[]> keys = new ArrayList<>();
         byte[] prefix = KEYS.get(1).bytes();
-        harness.engine()
-                .listCells(
-                        new Listing(PARTITION, KEY.bucket(), prefix, bytes("a"), 9),
-                        page -> keys.addAll(page.keys()));
-        harness.runUntil(() -> !keys.isEmpty());
-        assertThat(keys).containsExactly(prefix);
+        Listing keys = new Listing(PARTITION, KEY.bucket(), prefix, bytes("a"), 9);
+        assertThat(probe.list(new CellListing(keys, 1 << 20)).entries())
+                .extracting(CellScan.Entry::key)
+                .containsExactly(KEYS.get(1));
+    }
+
+    @Test
+    void aStepOfAListingBringsTheCellsAndEndsAfterSoManyBytes() {
+        putOwn("own");
+        KEYS.forEach(key -> probe.change(PARTITION, put(key, "of " + name(key))));
+        Listing keys = new Listing(PARTITION, KEY.bucket(), new byte[0], null, KEYS.size());
+
+        CellListing.Page all = probe.list(new CellListing(keys, 1 << 20));
+        assertThat(text(all.own())).isEqualTo("own");
+        assertThat(all.entries())
+                .extracting(entry -> text(entry.cell()))
+                .containsExactlyElementsOf(KEYS.stream().map(key -> "of " + name(key)).toList());
+        assertThat(all.resumeAfter()).isNull();
+
+        CellListing.Page one = probe.list(new CellListing(keys, 1));
+        assertThat(one.entries()).hasSize(1);
+        assertThat(one.resumeAfter()).isEqualTo(KEYS.getFirst());
     }
 
     @Test

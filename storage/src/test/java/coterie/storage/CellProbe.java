@@ -132,16 +132,21 @@ public final class CellProbe {
         return entries;
     }
 
+    public CellListing.Page list(CellListing listing) {
+        return page(listener -> harness.engine().listCells(listing, listener));
+    }
+
     /** All listed keys of a bucket with a prefix in a partition, in steps. */
     public List<String> listAll(PartitionId partition, String bucket, String prefix, int limit) {
         List<String> keys = new ArrayList<>();
         byte[] after = null;
         do {
             Listing listing = new Listing(partition, bucket, bytes(prefix), after, limit);
-            Listing.Page page = page(listener -> harness.engine().listCells(listing, listener));
-            assertThat(page.keys()).hasSizeLessThanOrEqualTo(limit);
-            page.keys().forEach(key -> keys.add(new String(key, StandardCharsets.UTF_8)));
-            after = page.resumeAfter();
+            CellListing.Page page = list(new CellListing(listing, 1 << 20));
+            assertThat(page.entries()).hasSizeLessThanOrEqualTo(limit);
+            page.entries().forEach(entry -> keys.add(text(new Cell.Holds(entry.key().bytes()))));
+            Key last = page.resumeAfter();
+            after = last == null ? null : last.bytes();
         } while (after != null);
         return keys;
     }

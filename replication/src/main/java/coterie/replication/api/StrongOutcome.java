@@ -1,5 +1,6 @@
 package coterie.replication.api;
 
+import coterie.replication.register.Fence;
 import coterie.replication.register.Version;
 import coterie.storage.version.Content;
 import org.jspecify.annotations.Nullable;
@@ -10,6 +11,7 @@ public sealed interface StrongOutcome
                 StrongOutcome.Absent,
                 StrongOutcome.Changed,
                 StrongOutcome.ConditionFailed,
+                StrongOutcome.Fenced,
                 Failure {
 
     /** The key's value at one moment between request and answer. */
@@ -33,4 +35,12 @@ public sealed interface StrongOutcome
      * @param present the version of the value that was there, or null where there was none
      */
     record ConditionFailed(@Nullable Version present) implements StrongOutcome {}
+
+    /**
+     * The key is guarded, and the request came with a lower token or with one of another lock.
+     * Nothing was changed.
+     *
+     * @param by the highest token that has touched the key
+     */
+    record Fenced(Fence by) implements StrongOutcome {}
 }

@@ -1,6 +1,7 @@
 package coterie.replication.api;
 
 import coterie.replication.register.Condition;
+import coterie.replication.register.Fence;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
 import org.jspecify.annotations.Nullable;
@@ -10,9 +11,12 @@ import org.jspecify.annotations.Nullable;
  * {@link PutRequest}.
  *
  * @param change null to read the key
+ * @param fence the lock's token with which it comes, or null. A client chooses for itself to be
+ *     fenced: without a token its request is let through, whatever has touched the key
  * @param timeoutNanos after which the request fails, from when the node takes it
  */
-public record StrongRequest(Key key, @Nullable Change change, long timeoutNanos) {
+public record StrongRequest(
+        Key key, @Nullable Change change, @Nullable Fence fence, long timeoutNanos) {
 
     /**
      * What is to become of the key.
@@ -21,4 +25,9 @@ public record StrongRequest(Key key, @Nullable Change change, long timeoutNanos)
      * @param content null to delete what is there
      */
     public record Change(Condition condition, @Nullable Content content) {}
+
+    /** The same, with so much time left. */
+    public StrongRequest within(long nanos) {
+        return new StrongRequest(key, change, fence, nanos);
+    }
 }

@@ -213,7 +213,12 @@ public final class RingDuties {
                 .forEach(answer -> environment.send(answer.to(), answer.grant()));
         boolean hasPassed = giver.mayPass(membership, notice.sinceNanos(), epochSinceNanos);
         Command command = driver.next(membership, hasPassed, giver.transfers());
-        if (command != null && !isProposing && !wouldLoseSeat(command, membership)) {
+        boolean isDue =
+                command != null
+                        && !wouldLoseSeat(command, membership)
+                        && (!(command instanceof Command.Advance)
+                                || StrongLists.areLearned(state, giver.transfers()));
+        if (command != null && isDue && !isProposing) {
             isProposing = true;
             agreement.propose(command, PROPOSAL_NANOS, _ -> isProposing = false);
         }

@@ -46,7 +46,7 @@ final class Fields {
 
     static String bucket(Input in) throws MalformedException {
         String bucket = in.text();
-        if (!Key.isBucket(bucket)) {
+        if (!Key.isBucket(bucket) && !Key.isOwnBucket(bucket)) {
             throw new MalformedException("'" + bucket + "' is no bucket");
         }
         return bucket;

@@ -115,6 +115,11 @@ public final class MessageCodec {
             case RepairReply.Missing.KIND -> RepairReply.Missing.decode(id, epoch, in);
             case RegisterRequest.Ask.KIND -> RegisterRequest.Ask.decode(id, epoch, in);
             case RegisterRequest.Propose.KIND -> RegisterRequest.Propose.decode(id, epoch, in);
+            case RegisterRequest.Fetch.KIND -> RegisterRequest.Fetch.decode(id, epoch, in);
+            case RegisterRequest.ListRegisters.KIND ->
+                    new RegisterRequest.ListRegisters(Request.ListKeys.decode(id, epoch, in));
+            case RegisterReply.Listed.KIND -> RegisterReply.Listed.decode(id, epoch, in);
+            case RegisterReply.Registers.KIND -> RegisterReply.Registers.decode(id, epoch, in);
             case RegisterReply.Said.KIND -> RegisterReply.Said.decode(id, epoch, in);
             case RegisterReply.Settled.KIND -> RegisterReply.Settled.decode(id, epoch, in);
             case Gossip.Ping.KIND -> Gossip.Ping.decode(id, epoch, in);

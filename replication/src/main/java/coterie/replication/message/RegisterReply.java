@@ -2,11 +2,17 @@ package coterie.replication.message;
 
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.register.Answer;
+import coterie.replication.register.Ballot;
+import coterie.replication.register.Question;
 import coterie.replication.register.QuestionCodec;
+import coterie.replication.register.RegisterCodec;
 import coterie.ring.Epoch;
+import coterie.ring.Key;
 import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The answer to a {@link RegisterRequest} of the same id. */
@@ -53,6 +59,124 @@ public sealed interface RegisterReply extends Reply {
         static @Nullable Settled decode(long id, Epoch epoch, Input in) throws MalformedException {
             StrongOutcome outcome = StrongCodec.decodeOutcome(in);
             return outcome == null ? null : new Settled(id, epoch, outcome);
+        }
+    }
+
+    /**
+     * A page of what a replica holds.
+     *
+     * @param resumeAfter where the next page begins, or null after the last one
+     */
+    record Registers(long id, Epoch epoch, List<Held> registers, @Nullable Key resumeAfter)
+            implements RegisterReply {
+
+        static final int KIND = 0xB2;
+
+        /** A bucket, a key, a ballot and a state. */
+        private static final int LEAST_BYTES = 4 + 2 * (2 + Long.BYTES) + 4;
+
+        public Registers {
+            registers = List.copyOf(registers);
+        }
+
+        /** One of them. */
+        public record Held(Key key, Question.Copy copy) {}
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            Fields.putOptionalKey(out, resumeAfter);
+            out.varint(registers.size());
+            for (Held held : registers) {
+                Fields.putKey(out, held.key());
+                RegisterCodec.encode(out, held.copy().ballot());
+                RegisterCodec.encode(out, held.copy().state());
+            }
+        }
+
+        static Registers decode(long id, Epoch epoch, Input in) throws MalformedException {
+            Key resumeAfter = Fields.optionalKey(in);
+            int count =
+                    Fields.atMost(
+                            RegisterRequest.MAX_REGISTERS, in.count(LEAST_BYTES), "registers");
+            List<Held> registers = new ArrayList<>(count);
+            for (int i = 0; i < count; i++) {
+                Key key = Fields.key(in);
+                Ballot ballot = RegisterCodec.decodeBallot(in);
+                registers.add(
+                        new Held(key, new Question.Copy(ballot, RegisterCodec.decodeState(in))));
+            }
+            return new Registers(id, epoch, registers, resumeAfter);
+        }
+    }
+
+    /**
+     * What registers a replica holds, in the byte order of their keys.
+     *
+     * @param hasMore whether there are others behind the last one
+     */
+    record Listed(long id, Epoch epoch, List<Entry> entries, boolean hasMore)
+            implements RegisterReply {
+
+        static final int KIND = 0xB3;
+
+        private static final int HAS_MORE = 1;
+        private static final int PRESENT = 1;
+
+        /** A key, flags and a ballot. */
+        private static final int LEAST_BYTES = 2 + 1 + 2 + Long.BYTES;
+
+        /**
+         * @throws IllegalArgumentException where more is to follow nothing
+         */
+        public Listed {
+            entries = List.copyOf(entries);
+            if (hasMore && entries.isEmpty()) {
+                throw new IllegalArgumentException("more registers, but behind none");
+            }
+        }
+
+        /**
+         * One of them.
+         *
+         * @param ballot of its state
+         * @param isPresent whether there is a value
+         */
+        @SuppressWarnings("ArrayRecordComponent") // part of a message, compared by nobody
+        public record Entry(byte[] key, Ballot ballot, boolean isPresent) {}
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.u8(hasMore ? HAS_MORE : 0);
+            out.varint(entries.size());
+            for (Entry entry : entries) {
+                Fields.putBytes(out, entry.key());
+                out.u8(entry.isPresent() ? PRESENT : 0);
+                RegisterCodec.encode(out, entry.ballot());
+            }
+        }
+
+        static Listed decode(long id, Epoch epoch, Input in) throws MalformedException {
+            boolean hasMore = (in.u8() & HAS_MORE) != 0;
+            int count =
+                    Fields.atMost(
+                            RegisterRequest.MAX_REGISTERS, in.count(LEAST_BYTES), "registers");
+            List<Entry> entries = new ArrayList<>(count);
+            for (int i = 0; i < count; i++) {
+                byte[] key = Fields.bytes(in);
+                boolean isPresent = (in.u8() & PRESENT) != 0;
+                entries.add(new Entry(key, RegisterCodec.decodeBallot(in), isPresent));
+            }
+            return new Listed(id, epoch, entries, hasMore);
         }
     }
 }

@@ -1,10 +1,14 @@
 package coterie.replication.message;
 
 import coterie.replication.api.StrongRequest.Change;
+import coterie.replication.register.Fence;
 import coterie.replication.register.Question;
 import coterie.replication.register.QuestionCodec;
+import coterie.replication.register.RegisterCodec;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
+import coterie.ring.PartitionId;
+import coterie.ring.Partitioner;
 import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
@@ -18,17 +22,25 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface RegisterRequest<R extends RegisterReply> extends Request<R> {
 
-    /** Whose register it is about. */
-    Key key();
+    /** The most registers of one {@link Fetch} or {@link ListRegisters}. */
+    int MAX_REGISTERS = 512;
 
-    /** How long the sender waits. */
-    int timeoutMillis();
+    /** After so many bytes of values such a page ends, but for its first register. */
+    int REGISTERS_BYTES = 512 << 10;
+
+    /** What it is about. */
+    PartitionId partition(Partitioner partitioner);
 
     /** Asks a replica. Answered by {@link RegisterReply.Said}. */
     record Ask(long id, Epoch epoch, Key key, Question question, int timeoutMillis)
             implements RegisterRequest<RegisterReply.Said> {
 
         static final int KIND = 0x20;
+
+        @Override
+        public PartitionId partition(Partitioner partitioner) {
+            return partitioner.of(key);
+        }
 
         @Override
         public Class<RegisterReply.Said> replyType() {
@@ -59,11 +71,23 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
      * RegisterReply.Settled}; a duplicate, known by sender and id, gets the first one's answer.
      *
      * @param change null for a read that could not be answered without a round
+     * @param fence the lock's token with which the client came, or null
      */
-    record Propose(long id, Epoch epoch, Key key, @Nullable Change change, int timeoutMillis)
+    record Propose(
+            long id,
+            Epoch epoch,
+            Key key,
+            @Nullable Change change,
+            @Nullable Fence fence,
+            int timeoutMillis)
             implements RegisterRequest<RegisterReply.Settled> {
 
         static final int KIND = 0x21;
+
+        @Override
+        public PartitionId partition(Partitioner partitioner) {
+            return partitioner.of(key);
+        }
 
         @Override
         public Class<RegisterReply.Settled> replyType() {
@@ -80,12 +104,94 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
             Fields.putKey(out, key);
             out.u32(timeoutMillis);
             StrongCodec.encode(out, change);
+            RegisterCodec.encode(out, fence);
         }
 
         static Propose decode(long id, Epoch epoch, Input in) throws MalformedException {
             Key key = Fields.key(in);
             int timeoutMillis = Fields.count(in);
-            return new Propose(id, epoch, key, StrongCodec.decodeChange(in), timeoutMillis);
+            Change change = StrongCodec.decodeChange(in);
+            Fence fence = RegisterCodec.decodeFence(in);
+            return new Propose(id, epoch, key, change, fence, timeoutMillis);
+        }
+    }
+
+    /**
+     * Asks for the next registers of a partition, for one who has yet to learn what was chosen.
+     * Answered by {@link RegisterReply.Registers}; refused by who does not know it all itself.
+     *
+     * @param after the last key of the page before, or null
+     */
+    record Fetch(long id, Epoch epoch, PartitionId partition, @Nullable Key after)
+            implements RegisterRequest<RegisterReply.Registers> {
+
+        static final int KIND = 0x22;
+
+        @Override
+        public PartitionId partition(Partitioner partitioner) {
+            return partition;
+        }
+
+        @Override
+        public Class<RegisterReply.Registers> replyType() {
+            return RegisterReply.Registers.class;
+        }
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.u16(partition.value());
+            Fields.putOptionalKey(out, after);
+        }
+
+        static Fetch decode(long id, Epoch epoch, Input in) throws MalformedException {
+            return new Fetch(id, epoch, Fields.partition(in), Fields.optionalKey(in));
+        }
+    }
+
+    /**
+     * Asks for the next registers of a bucket in one partition, with or without a value, in the
+     * byte order of their keys. Answered by {@link RegisterReply.Listed}; refused by who does not
+     * know all that was chosen.
+     *
+     * @param keys which ones, as of ordinary keys
+     */
+    record ListRegisters(Request.ListKeys keys) implements RegisterRequest<RegisterReply.Listed> {
+
+        static final int KIND = 0x23;
+
+        @Override
+        public long id() {
+            return keys.id();
+        }
+
+        @Override
+        public Epoch epoch() {
+            return keys.epoch();
+        }
+
+        @Override
+        public PartitionId partition(Partitioner partitioner) {
+            return keys.partition();
+        }
+
+        @Override
+        public Class<RegisterReply.Listed> replyType() {
+            return RegisterReply.Listed.class;
+        }
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            keys.encode(out);
         }
     }
 }

@@ -4,6 +4,7 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest.Change;
 import coterie.replication.register.Condition;
+import coterie.replication.register.Fence;
 import coterie.replication.register.RegisterCodec;
 import coterie.replication.register.Version;
 import coterie.storage.codec.Input;
@@ -28,6 +29,7 @@ final class StrongCodec {
     private static final int CHANGED = 2;
     private static final int CONDITION_FAILED = 3;
     private static final int FAILED = 4;
+    private static final int FENCED = 5;
 
     private static final int PRESENT = 1;
 
@@ -78,6 +80,10 @@ final class StrongCodec {
             case StrongOutcome.Changed(Version version) -> encode(out, CHANGED, version);
             case StrongOutcome.ConditionFailed(Version present) ->
                     encode(out, CONDITION_FAILED, present);
+            case StrongOutcome.Fenced(Fence by) -> {
+                out.u8(FENCED);
+                RegisterCodec.encode(out, by);
+            }
             case Failure failure -> {
                 out.u8(FAILED);
                 OutcomeCodec.encode(failure, out);
@@ -107,6 +113,13 @@ final class StrongCodec {
             case CHANGED -> new StrongOutcome.Changed(decodeVersion(in));
             case CONDITION_FAILED -> new StrongOutcome.ConditionFailed(decodeVersion(in));
             case FAILED -> OutcomeCodec.decode(in) instanceof Failure failure ? failure : null;
+            case FENCED -> {
+                Fence by = RegisterCodec.decodeFence(in);
+                if (by == null) {
+                    throw new MalformedException("a refusal by no lock");
+                }
+                yield new StrongOutcome.Fenced(by);
+            }
             default -> null;
         };
     }

@@ -144,7 +144,8 @@ public final class Acceptor {
                 && partition.whole()
                 && isWhole(held)
                 && held.voted()
-                && held.ballot().equals(ballot);
+                && held.ballot().equals(ballot)
+                && held.state().mayBeForgotten();
     }
 
     /**
@@ -156,7 +157,7 @@ public final class Acceptor {
         boolean isIt =
                 held != null
                         && held.ballot().equals(ballot)
-                        && !held.state().isPresent()
+                        && held.state().mayBeForgotten()
                         && isWhole(held);
         if (held != null && isIt) {
             partition = partition.forgetting(held.promised());

@@ -22,7 +22,10 @@ public sealed interface Question {
     /** To take note of what another replica holds. */
     record Copy(Ballot ballot, State state) implements Question {}
 
-    /** Whether it has voted for a tombstone in this ballot, and holds nothing later. */
+    /**
+     * Whether it has voted in this ballot for a tombstone that no lock guards, and holds nothing
+     * later.
+     */
     record Hold(Ballot ballot) implements Question {}
 
     /** To forget a tombstone, for which all have voted in this ballot. */

@@ -56,10 +56,14 @@ public class Reading {
 
     private Progress conclude(State state) {
         Judgement judged = Judgement.of(List.of(proposal), state, Ballot.NONE);
-        if (!judged.changesNothing(List.of(proposal))) {
+        if (!mayAnswer(judged)) {
             return Progress.UNSETTLED;
         }
         proposal.answer(judged.outcomes().getFirst());
         return Progress.ANSWERED;
+    }
+
+    boolean mayAnswer(Judgement judged) {
+        return judged.changesNothing(List.of(proposal));
     }
 }

@@ -1,5 +1,6 @@
 package coterie.replication.register;
 
+import coterie.replication.register.PartitionState.Part;
 import coterie.replication.register.Register.Knowledge;
 import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
@@ -10,6 +11,7 @@ import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The bytes of registers, in cells and in messages.
@@ -17,9 +19,11 @@ import java.util.List;
  * <pre>
  * ballot     varint epoch, varint round, u64 life
  * state      u8 flags: 1 a version follows; the version as u64 life, varint number; the value; the
- *            memory as a ballot, varint runs, and each as a ballot, u64 life, varint first and last
+ *            fence; the memory as a ballot, varint runs, and each as a ballot, u64 life, varint
+ *            first and last
+ * fence      the lock as a text, which is empty where there is none; varint token after one
  * register   u8 flags: 1 voted, 2 partial, 4 damaged; varint since; promised; ballot; the state
- * partition  u8 flags: 1 whole; varint since; floor; high
+ * partition  u8 flags: 1 whole, 2 coming, 4 a member; varint epoch; varint since; floor; high
  * </pre>
  *
  * <p>What follows these is of a newer version, and ignored.
@@ -31,6 +35,8 @@ public final class RegisterCodec {
     private static final int PARTIAL = 2;
     private static final int DAMAGED = 4;
     private static final int WHOLE = 1;
+    private static final int COMING = 2;
+    private static final int MEMBER = 4;
 
     private static final int LEAST_RUN_BYTES = 2 + Long.BYTES + Long.BYTES + 2;
 
@@ -65,6 +71,27 @@ public final class RegisterCodec {
         return new Version(in.u64(), in.varint());
     }
 
+    /** Writes a lock's token, or that there is none. */
+    public static void encode(Output out, @Nullable Fence fence) {
+        out.text(fence == null ? "" : fence.lock());
+        if (fence != null) {
+            out.varint(fence.token());
+        }
+    }
+
+    /** Reads it. */
+    public static @Nullable Fence decodeFence(Input in) throws MalformedException {
+        String lock = in.text();
+        if (lock.isEmpty()) {
+            return null;
+        }
+        long token = in.varint();
+        if (token < 0) {
+            throw new MalformedException("the token " + token + " of '" + lock + "'");
+        }
+        return new Fence(lock, token);
+    }
+
     /** Writes a state. */
     public static void encode(Output out, State state) {
         Version version = state.version();
@@ -74,6 +101,7 @@ public final class RegisterCodec {
         }
         Content content = state.content();
         VersionCodec.encode(out, content == null ? Tombstone.TOMBSTONE : content);
+        encode(out, state.fence());
         Memory memory = state.memory();
         encode(out, memory.forgotten());
         out.varint(memory.runs().size());
@@ -89,6 +117,7 @@ public final class RegisterCodec {
     public static State decodeState(Input in) throws MalformedException {
         Version version = (in.u8() & HAS_VERSION) != 0 ? decodeVersion(in) : null;
         Value value = VersionCodec.decodeValue(in);
+        Fence fence = decodeFence(in);
         Ballot forgotten = decodeBallot(in);
         int count = in.count(LEAST_RUN_BYTES);
         List<Memory.Run> runs = new ArrayList<>(count);
@@ -96,7 +125,7 @@ public final class RegisterCodec {
             runs.add(new Memory.Run(decodeBallot(in), in.u64(), in.varint(), in.varint()));
         }
         Content content = value instanceof Content there ? there : null;
-        return new State(version, content, new Memory(runs, forgotten));
+        return new State(version, content, fence, new Memory(runs, forgotten));
     }
 
     /** The content of a key's cell. */
@@ -134,20 +163,31 @@ public final class RegisterCodec {
                 decodeState(in));
     }
 
-    /** The content of a partition's own cell. */
-    public static byte[] encode(PartitionState partition) {
-        Output out = new Output();
-        out.u8(partition.whole() ? WHOLE : 0);
+    /** Writes what a replica knows of a partition. */
+    public static void encode(Output out, PartitionState partition) {
+        int part =
+                switch (partition.part()) {
+                    case NONE -> 0;
+                    case COMING -> COMING;
+                    case MEMBER -> MEMBER;
+                };
+        out.u8((partition.whole() ? WHOLE : 0) | part);
+        out.varint(partition.epoch());
         out.varint(partition.since());
         encode(out, partition.floor());
         encode(out, partition.high());
-        return out.toBytes();
     }
 
     /** Reads it. */
-    public static PartitionState decodePartition(byte[] content) throws MalformedException {
-        Input in = new Input(content);
-        boolean whole = (in.u8() & WHOLE) != 0;
-        return new PartitionState(in.varint(), whole, decodeBallot(in), decodeBallot(in));
+    public static PartitionState decodePartition(Input in) throws MalformedException {
+        int flags = in.u8();
+        Part part =
+                (flags & MEMBER) != 0
+                        ? Part.MEMBER
+                        : (flags & COMING) != 0 ? Part.COMING : Part.NONE;
+        long epoch = in.varint();
+        long since = in.varint();
+        return new PartitionState(
+                epoch, part, since, (flags & WHOLE) != 0, decodeBallot(in), decodeBallot(in));
     }
 }

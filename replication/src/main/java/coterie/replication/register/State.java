@@ -8,9 +8,15 @@ import org.jspecify.annotations.Nullable;
  *
  * @param version of the write that left it, or null where there was none
  * @param content null where the key was deleted, or never written
+ * @param fence the highest token that has touched the key, or null where none has; one lock guards
+ *     it, for ever
  * @param memory the last writes
  */
-public record State(@Nullable Version version, @Nullable Content content, Memory memory) {
+public record State(
+        @Nullable Version version,
+        @Nullable Content content,
+        @Nullable Fence fence,
+        Memory memory) {
 
     /**
      * That of a key which nobody has written, as far as anybody remembers.
@@ -18,7 +24,7 @@ public record State(@Nullable Version version, @Nullable Content content, Memory
      * @param forgotten up to which ballot there may have been writes
      */
     static State absent(Ballot forgotten) {
-        return new State(null, null, Memory.since(forgotten));
+        return new State(null, null, null, Memory.since(forgotten));
     }
 
     /** Whether a reader finds something. */
@@ -26,7 +32,26 @@ public record State(@Nullable Version version, @Nullable Content content, Memory
         return content != null;
     }
 
+    /** Whether nothing is lost with it, once all have voted for it: a token is to be kept. */
+    boolean mayBeForgotten() {
+        return !isPresent() && fence == null;
+    }
+
+    /**
+     * What keeps out a request that comes with this, or null where it is let through. To be fenced
+     * is each client's own choice: a request without a token is let through as ever.
+     */
+    @Nullable Fence against(@Nullable Fence with) {
+        return fence == null || with == null || fence.admits(with) ? null : fence;
+    }
+
+    /** The same, or with a higher token. What is there keeps its version. */
+    State touched(@Nullable Fence by) {
+        boolean isNew = by != null && !by.equals(fence) && against(by) == null;
+        return isNew ? new State(version, content, by, memory) : this;
+    }
+
     State written(Version by, @Nullable Content next, Ballot ballot) {
-        return new State(by, next, memory.plus(by, ballot));
+        return new State(by, next, fence, memory.plus(by, ballot));
     }
 }

@@ -6,10 +6,11 @@ import org.jspecify.annotations.Nullable;
 /** What somebody wants of a strong key. */
 public sealed interface Wish {
 
+    /** The lock's token with which it comes, or null. */
+    @Nullable Fence fence();
+
     /** To know what it holds. */
-    enum Read implements Wish {
-        READ
-    }
+    record Read(@Nullable Fence fence) implements Wish {}
 
     /**
      * To change it.
@@ -17,5 +18,7 @@ public sealed interface Wish {
      * @param version by which the write is known from now on
      * @param content null to delete what is there
      */
-    record Write(Version version, Condition condition, @Nullable Content content) implements Wish {}
+    record Write(
+            Version version, Condition condition, @Nullable Content content, @Nullable Fence fence)
+            implements Wish {}
 }

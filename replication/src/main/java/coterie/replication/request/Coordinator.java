@@ -327,7 +327,8 @@ public final class Coordinator {
                         shard.rings().bucket(request.bucket()),
                         request.r() == null ? Count.Word.ONE : request.r());
         if (shard.inFlight().admit(listener)) {
-            new ListOperation(shard, request, terms, shard.inFlight().counted(listener)).start();
+            OrdinaryKeys keys = new OrdinaryKeys(shard, terms, request.r() != null);
+            new ListOperation<>(shard, request, keys, shard.inFlight().counted(listener)).start();
         }
     }
 

@@ -4,8 +4,8 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
-import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumTerms;
+import coterie.replication.message.RegisterReply.Listed;
 import coterie.replication.message.Reply;
 import coterie.replication.message.Request;
 import coterie.replication.shard.Calls;
@@ -33,8 +33,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A partition has one stream, or as many as the replicas that the request wants to hear: what
  * any of them holds is listed, so that a listing misses nothing that a read of as many would find.
+ * Where keys have ballots, the highest among them decides whether there is one.
+ *
+ * @param <R> what a replica answers
  */
-final class ListOperation extends Operation {
+public final class ListOperation<R extends Reply> extends Operation {
 
     /** The least keys that are asked of a partition at once. */
     private static final int LEAST_PAGE = 8;
@@ -42,30 +45,34 @@ final class ListOperation extends Operation {
     /** How often it is looked whether a replica that owes a page has fallen silent. */
     private static final long LOOK_NANOS = 100_000_000;
 
+    private static final Comparator<Listed.Entry> ORDER =
+            Comparator.comparing(Listed.Entry::key, Arrays::compareUnsigned)
+                    .thenComparing(Listed.Entry::ballot, Comparator.reverseOrder());
+
     private final ListRequest request;
-    private final QuorumTerms terms;
+    private final KeySpace<R> keySpace;
     private final int pageLimit;
     private final Consumer<ListOutcome> listener;
     private final List<byte[]> listed = new ArrayList<>();
     private final PriorityQueue<Stream> heads =
-            new PriorityQueue<>(
-                    Comparator.comparing(
-                            stream -> stream.page.getFirst(), Arrays::compareUnsigned));
+            new PriorityQueue<>(Comparator.comparing(stream -> stream.page.getFirst(), ORDER));
+    private byte @Nullable [] passed;
     private List<Stream> streams = List.of();
     private int openings;
     private int empty;
 
     /**
-     * @param terms how many replicas the bucket's keys have, and how many of them are to be heard
+     * @param keySpace to which the keys belong
      */
-    ListOperation(
+    public ListOperation(
             ShardContext shard,
             ListRequest request,
-            QuorumTerms terms,
+            KeySpace<R> keySpace,
             Consumer<ListOutcome> listener) {
         super(shard, request.timeoutNanos());
         this.request = request;
-        this.terms = terms;
+        this.keySpace = keySpace;
+        this.passed = request.after();
         this.listener = listener;
         int share = 2 * request.limit() / shard.rings().reads().partitioner().partitions();
         this.pageLimit = Math.min(request.limit() + 1, LEAST_PAGE + share);
@@ -89,12 +96,14 @@ final class ListOperation extends Operation {
     }
 
     /** The rest of one partition's keys as one replica has them, of which a page is here. */
-    private final class Stream implements Calls.Asker<Reply.Keys> {
+    private final class Stream implements Calls.Asker<R> {
         private final Replicas replicas;
         private final int opening = openings;
-        private final Deque<byte[]> page = new ArrayDeque<>();
+        private final Deque<Listed.Entry> page = new ArrayDeque<>();
         private @Nullable NodeId replica;
+        private ReplicaState stateIfLate = ReplicaState.TIMEOUT;
         private byte @Nullable [] resumeAfter;
+        private int limit = pageLimit;
         private boolean exhausted;
 
         Stream(Replicas replicas, byte @Nullable [] after) {
@@ -115,6 +124,7 @@ final class ListOperation extends Operation {
                     return;
                 }
                 replica = asked;
+                stateIfLate = ReplicaState.TIMEOUT;
                 if (ask(asked, this::question, this)) {
                     return;
                 }
@@ -145,50 +155,55 @@ final class ListOperation extends Operation {
             }
         }
 
-        private Request.ListKeys question(long id) {
-            return new Request.ListKeys(
-                    id,
-                    shard().epoch(),
-                    replicas.partition,
-                    request.bucket(),
-                    request.prefix(),
-                    resumeAfter,
-                    pageLimit);
+        private Request<R> question(long id) {
+            return keySpace.question(
+                    new Request.ListKeys(
+                            id,
+                            shard().epoch(),
+                            replicas.partition,
+                            request.bucket(),
+                            request.prefix(),
+                            resumeAfter,
+                            limit));
         }
 
-        /**
-         * A replica that has too much to do may be asked again: a listing asks for many partitions
-         * at once, and may itself be what fills the queue.
-         */
         @Override
         public void refused(NodeId from, Reply.Refused refused) {
-            if (refused.reason() == Reply.Reason.OVERLOADED) {
+            if (shard().isToCome(from, refused)) {
+                return;
+            }
+            if (keySpace.mayPass(refused.reason())) {
+                stateIfLate = refused.reason().state();
                 after(OVERLOAD_PAUSE_NANOS, () -> postpone(from));
-            } else if (!shard().isToCome(from, refused)) {
+            } else {
                 failed(from, ReplicaState.FAILED);
             }
         }
 
         /** The others come first, since one whose disk has failed says the same for good. */
-        private void postpone(NodeId overloaded) {
-            if (!isStale() && overloaded.equals(replica)) {
-                lose(overloaded, ReplicaState.OVERLOADED);
-                replicas.leftToAsk.add(overloaded);
+        private void postpone(NodeId refusing) {
+            if (!isStale() && refusing.equals(replica)) {
+                lose(refusing, stateIfLate);
+                replicas.leftToAsk.add(refusing);
                 fetch();
             }
         }
 
         @Override
-        public void answered(NodeId from, Reply.Keys keys) {
+        public void answered(NodeId from, R reply) {
             if (isStale() || !from.equals(replica)) {
                 return;
             }
-            if (request.r() != null && !keys.complete()) {
+            KeySpace.Page next = keySpace.page(reply);
+            if (next == null) {
                 failed(from, ReplicaState.UNVERIFIED);
                 return;
             }
-            page.addAll(keys.keys());
-            resumeAfter = keys.resumeAfter();
+            page.addAll(next.entries());
+            resumeAfter = next.resumeAfter();
+            // Many keys in a row may be deleted, and would be gone through in small steps.
+            boolean isBarren = !page.isEmpty() && page.stream().noneMatch(Listed.Entry::isPresent);
+            limit = isBarren ? Math.min(2 * limit, ListRequest.MAX_LIMIT) : pageLimit;
             exhausted = resumeAfter == null;
             if (page.isEmpty() && !exhausted) {
                 fetch();
@@ -216,9 +231,10 @@ final class ListOperation extends Operation {
         }
     }
 
-    void start() {
+    /** Begins. */
+    public void start() {
         armDeadline();
-        open(request.after());
+        open();
         after(LOOK_NANOS, this::look);
     }
 
@@ -227,25 +243,26 @@ final class ListOperation extends Operation {
         after(LOOK_NANOS, this::look);
     }
 
-    /** Begins anew after what is listed: a replica of before may have dropped its keys. */
+    /** Begins anew after what is decided: a replica of before may have dropped its keys. */
     @Override
     protected void ringChanged() {
-        open(listed.isEmpty() ? request.after() : listed.getLast());
+        open();
     }
 
-    private void open(byte @Nullable [] after) {
+    private void open() {
         openings++;
-        Quorum quorum = terms.among(shard().rings().reads().claimingMembers());
+        QuorumTerms terms = keySpace.terms();
         List<Stream> opened = new ArrayList<>();
         for (PartitionId partition : shard().rings().reads().partitioner().all()) {
-            PreferenceList list = shard().rings().replicas(partition, quorum.n());
-            Replicas replicas =
-                    new Replicas(
-                            partition,
-                            new ArrayDeque<>(shard().inOrderOfAsking(list.primaries())),
-                            Round.of(List.of(list), terms));
-            for (int i = 0; i < quorum.required(); i++) {
-                opened.add(new Stream(replicas, after));
+            for (PreferenceList list : keySpace.lists(partition)) {
+                Replicas replicas =
+                        new Replicas(
+                                partition,
+                                new ArrayDeque<>(shard().inOrderOfAsking(list.primaries())),
+                                Round.of(List.of(list), terms));
+                for (int i = 0; i < terms.among(list.n()).required(); i++) {
+                    opened.add(new Stream(replicas, passed));
+                }
             }
         }
         heads.clear();
@@ -256,20 +273,24 @@ final class ListOperation extends Operation {
 
     /**
      * Takes the least key of all as long as every stream shows its next one, until there is one
-     * more than is wanted. A key that several replicas hold is taken once.
+     * more than is wanted. A key that several replicas hold is judged once, by the first of them.
      */
     private void mergeOn() {
         while (empty == 0 && !hasEnded()) {
             Stream least = heads.poll();
-            byte[] key = least == null ? null : least.page.removeFirst();
-            byte[] last = listed.isEmpty() ? null : listed.getLast();
-            boolean isNew = !Arrays.equals(key, last);
-            if (least == null || key == null || (isNew && listed.size() == request.limit())) {
-                finish(new ListOutcome.Listed(List.copyOf(listed), least == null ? null : last));
+            if (least == null) {
+                finish(new ListOutcome.Listed(List.copyOf(listed), null));
                 return;
             }
-            if (isNew) {
-                listed.add(key);
+            Listed.Entry entry = least.page.removeFirst();
+            boolean isListed = entry.isPresent() && !Arrays.equals(entry.key(), passed);
+            if (isListed && listed.size() == request.limit()) {
+                finish(new ListOutcome.Listed(List.copyOf(listed), listed.getLast()));
+                return;
+            }
+            passed = entry.key();
+            if (isListed) {
+                listed.add(passed);
             }
             if (!least.page.isEmpty()) {
                 heads.add(least);
@@ -293,7 +314,7 @@ final class ListOperation extends Operation {
         for (Stream stream : streams) {
             NodeId asked = stream.replica;
             if (asked != null && stream.owesPage()) {
-                stream.lose(asked, ReplicaState.TIMEOUT);
+                stream.lose(asked, stream.stateIfLate);
             }
         }
         finish(notMet(late.replicas));

@@ -11,6 +11,7 @@ import coterie.ring.NodeId;
 import coterie.ring.PreferenceList;
 import coterie.ring.Target;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -30,16 +31,16 @@ final class Round {
 
     private final List<ReplicaSet> sets;
     private final List<NodeId> primaries;
-    private final List<ReplicaReport> asked;
+    private final ReplicaReport[] asked;
 
     /**
      * @param sets of each of which the quorum must answer, one or two
      */
     Round(List<ReplicaSet> sets) {
-        this(sets, union(sets), List.of());
+        this(sets, union(sets), new ReplicaReport[0]);
     }
 
-    private Round(List<ReplicaSet> sets, List<NodeId> primaries, List<ReplicaReport> asked) {
+    private Round(List<ReplicaSet> sets, List<NodeId> primaries, ReplicaReport[] asked) {
         this.sets = sets;
         this.primaries = primaries;
         this.asked = asked;
@@ -77,13 +78,15 @@ final class Round {
      *     will come
      */
     Round with(Target target, ReplicaState state) {
-        List<ReplicaReport> next = new ArrayList<>(asked.size() + 1);
+        ReplicaReport[] next =
+                Arrays.copyOf(asked, asked.length + (wasAsked(target.node()) ? 0 : 1));
+        int count = 0;
         for (ReplicaReport report : asked) {
             if (!report.replica().node().equals(target.node())) {
-                next.add(report);
+                next[count++] = report;
             }
         }
-        next.add(new ReplicaReport(target, state));
+        next[count] = new ReplicaReport(target, state);
         return new Round(sets, primaries, next);
     }
 
@@ -94,11 +97,12 @@ final class Round {
 
     /** The next round, in which all who were to have answered by now are silent. */
     Round late() {
-        List<ReplicaReport> next = new ArrayList<>(asked);
-        next.replaceAll(report ->
-                report.state() == ReplicaState.PENDING
-                        ? new ReplicaReport(report.replica(), ReplicaState.TIMEOUT)
-                        : report);
+        ReplicaReport[] next = asked.clone();
+        for (int i = 0; i < next.length; i++) {
+            if (next[i].state() == ReplicaState.PENDING) {
+                next[i] = new ReplicaReport(next[i].replica(), ReplicaState.TIMEOUT);
+            }
+        }
         return new Round(sets, primaries, next);
     }
 
@@ -117,33 +121,46 @@ final class Round {
 
     private Progress progress(ReplicaSet set) {
         int required = set.quorum().required();
-        if (received(set) >= required) {
+        Places places = places(set);
+        if (places.received() >= required) {
             return Progress.MET;
         }
-        int possible =
-                count(set, ReplicaState.OK)
-                        + count(set, ReplicaState.PENDING)
-                        + count(set, ReplicaState.TIMEOUT)
-                        + unsure(set);
-        return possible < required ? Progress.IMPOSSIBLE : Progress.PENDING;
+        return places.possible() < required ? Progress.IMPOSSIBLE : Progress.PENDING;
     }
 
-    /** How many answers there are. Unsure ones are among them where nobody else is awaited. */
-    private int received(ReplicaSet set) {
-        int filled = count(set, ReplicaState.OK);
-        return count(set, ReplicaState.PENDING) == 0 ? filled + unsure(set) : filled;
-    }
+    /**
+     * How many places of a set stand how.
+     *
+     * @param unsure answered with what may be incomplete, in a sloppy quorum
+     */
+    private record Places(int filled, int pending, int silent, int unsure) {
 
-    private int unsure(ReplicaSet set) {
-        return set.quorum().isSloppy() ? count(set, ReplicaState.UNVERIFIED) : 0;
-    }
-
-    private int count(ReplicaSet set, ReplicaState state) {
-        int places = 0;
-        for (NodeId primary : set.primaries()) {
-            places += stateOf(primary) == state ? 1 : 0;
+        /** How many answers there are. Unsure ones count where nobody else is awaited. */
+        int received() {
+            return pending == 0 ? filled + unsure : filled;
         }
-        return places;
+
+        /** How many answers there can be yet. */
+        int possible() {
+            return filled + pending + silent + unsure;
+        }
+    }
+
+    private Places places(ReplicaSet set) {
+        int filled = 0;
+        int pending = 0;
+        int silent = 0;
+        int unsure = 0;
+        for (NodeId primary : set.primaries()) {
+            switch (stateOf(primary)) {
+                case OK -> filled++;
+                case PENDING -> pending++;
+                case TIMEOUT -> silent++;
+                case UNVERIFIED -> unsure += set.quorum().isSloppy() ? 1 : 0;
+                case UNREACHABLE, OVERLOADED, FULL, NOT_READY, FAILED, NO_LEASE -> {}
+            }
+        }
+        return new Places(filled, pending, silent, unsure);
     }
 
     /** How the primary's place stands; {@code PENDING} where nobody was asked, too. */
@@ -253,7 +270,7 @@ final class Round {
 
     /** Those who were asked for a place and may still answer. */
     List<Target> awaited() {
-        List<Target> awaited = new ArrayList<>(asked.size());
+        List<Target> awaited = new ArrayList<>(asked.length);
         for (ReplicaReport report : asked) {
             boolean mayAnswer =
                     report.state() == ReplicaState.PENDING
@@ -282,7 +299,7 @@ final class Round {
 
     /** Whose answers count, in the order in which they came. */
     List<Target> counted() {
-        List<Target> counted = new ArrayList<>(asked.size());
+        List<Target> counted = new ArrayList<>(asked.length);
         List<Target> unsure = new ArrayList<>(0);
         for (ReplicaReport report : asked) {
             NodeId place = report.replica().place();
@@ -336,6 +353,9 @@ final class Round {
             lacking = progress(set) == Progress.MET ? lacking : set;
         }
         return new Failure.QuorumNotMet(
-                lacking.quorum().required(), received(lacking), List.copyOf(reports), outcome);
+                lacking.quorum().required(),
+                places(lacking).received(),
+                List.copyOf(reports),
+                outcome);
     }
 }

@@ -98,11 +98,13 @@ public final class Calls {
                     Request.Replicate _,
                     Request.ListKeys _,
                     Request.Probe _,
-                    RegisterRequest.Ask _ ->
+                    RegisterRequest.Ask _,
+                    RegisterRequest.ListRegisters _ ->
                     true;
             case Request.Deliver _,
                     Request.ForwardWrite _,
                     RegisterRequest.Propose _,
+                    RegisterRequest.Fetch _,
                     RepairRequest<?> _ ->
                     false;
         };

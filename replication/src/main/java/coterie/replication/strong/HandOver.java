@@ -4,7 +4,7 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaReport;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.StrongOutcome;
-import coterie.replication.api.StrongRequest.Change;
+import coterie.replication.api.StrongRequest;
 import coterie.replication.message.RegisterReply;
 import coterie.replication.message.RegisterRequest;
 import coterie.replication.message.Reply;
@@ -12,7 +12,6 @@ import coterie.replication.message.Request;
 import coterie.replication.shard.Calls;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.Operation;
-import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Target;
@@ -21,7 +20,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Hands a change to the node that proposes the key's changes. Another one gets it only while nobody
@@ -38,28 +36,23 @@ final class HandOver extends Operation implements Calls.Asker<RegisterReply.Sett
     private static final long LEAST_PATIENCE_NANOS = 100_000_000L;
 
     private final StrongCoordinator coordinator;
-    private final Key key;
-    private final @Nullable Change change;
+    private final StrongRequest request;
     private final Deque<NodeId> candidates;
     private final List<ReplicaReport> reports = new ArrayList<>();
     private final Consumer<StrongOutcome> listener;
     private boolean mayHaveBegun;
 
     /**
-     * @param change null for a read that has to be settled
      * @param candidates in the order in which they are to be tried
      */
     HandOver(
             StrongCoordinator coordinator,
-            Key key,
-            @Nullable Change change,
+            StrongRequest request,
             List<NodeId> candidates,
-            long timeoutNanos,
             Consumer<StrongOutcome> listener) {
-        super(coordinator.shard(), timeoutNanos);
+        super(coordinator.shard(), request.timeoutNanos());
         this.coordinator = coordinator;
-        this.key = key;
-        this.change = change;
+        this.request = request;
         this.candidates = new ArrayDeque<>(candidates);
         this.listener = listener;
     }
@@ -83,7 +76,7 @@ final class HandOver extends Operation implements Calls.Asker<RegisterReply.Sett
     private void handTo(NodeId node) {
         if (ask(node, this::request, this)) {
             shard().happened(Event.WRITE_FORWARDED);
-            mayHaveBegun = change != null;
+            mayHaveBegun = request.change() != null;
         } else {
             lose(node, ReplicaState.UNREACHABLE);
         }
@@ -102,7 +95,7 @@ final class HandOver extends Operation implements Calls.Asker<RegisterReply.Sett
         }
 
         void start() {
-            PartitionId partition = shard().rings().partitionOf(key);
+            PartitionId partition = shard().rings().partitionOf(request.key());
             if (ask(node, id -> new Request.Probe(id, shard().epoch(), partition), this)) {
                 long usual = PATIENCE * shard().latencies().hedgeAfterNanos(node);
                 after(Math.max(LEAST_PATIENCE_NANOS, usual), () -> end(false));
@@ -140,14 +133,20 @@ final class HandOver extends Operation implements Calls.Asker<RegisterReply.Sett
     }
 
     private RegisterRequest.Propose request(long id) {
-        return new RegisterRequest.Propose(id, shard().epoch(), key, change, remainingMillis());
+        return new RegisterRequest.Propose(
+                id,
+                shard().epoch(),
+                request.key(),
+                request.change(),
+                request.fence(),
+                remainingMillis());
     }
 
     /** By who is in reach then, and by the ring in force. */
     private void startAnew() {
         long left = remainingNanos();
         end();
-        coordinator.propose(key, change, left, listener);
+        coordinator.propose(request.within(left), listener);
     }
 
     private void lose(NodeId node, ReplicaState state) {
@@ -185,7 +184,7 @@ final class HandOver extends Operation implements Calls.Asker<RegisterReply.Sett
     }
 
     private Failure notMet(Failure.Outcome outcome) {
-        int copies = StrongKeySpace.electorate(shard(), key).lists().getFirst().size();
+        int copies = StrongKeySpace.electorate(shard(), request.key()).lists().getFirst().size();
         return new Failure.QuorumNotMet(copies / 2 + 1, 0, List.copyOf(reports), outcome);
     }
 

@@ -7,6 +7,7 @@ import coterie.replication.api.StrongOutcome;
 import coterie.replication.register.Answer;
 import coterie.replication.register.Ballot;
 import coterie.replication.register.Electorate;
+import coterie.replication.register.Fence;
 import coterie.replication.register.Outcome;
 import coterie.replication.register.Proposal;
 import coterie.replication.register.Proposer;
@@ -144,6 +145,7 @@ final class KeyProposer implements Proposer.Port {
             case Outcome.Written(Version version) -> new StrongOutcome.Changed(version);
             case Outcome.ConditionFailed(State state) ->
                     new StrongOutcome.ConditionFailed(state.isPresent() ? state.version() : null);
+            case Outcome.Fenced(Fence by) -> new StrongOutcome.Fenced(by);
             case Outcome.Unknown _ -> notMet(Failure.Outcome.UNKNOWN);
             case Outcome.NotDone _ -> notMet(Failure.Outcome.NOTHING_DONE);
         };

@@ -2,14 +2,16 @@ package coterie.replication.strong;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import coterie.replication.api.ListOutcome;
+import coterie.replication.api.ListRequest;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
-import coterie.replication.api.StrongRequest.Change;
 import coterie.replication.message.RegisterReply;
 import coterie.replication.message.RegisterRequest;
 import coterie.replication.message.Reply;
 import coterie.replication.register.Proposal;
 import coterie.replication.register.Wish;
+import coterie.replication.request.ListOperation;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.ForwardedRequests;
 import coterie.replication.shard.ShardContext;
@@ -19,7 +21,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Carries out clients' requests for the strong keys of one shard.
@@ -62,10 +63,18 @@ public final class StrongCoordinator {
         if (shard.inFlight().admit(listener)) {
             Consumer<StrongOutcome> client = shard.inFlight().counted(listener);
             if (request.change() == null) {
-                new StrongRead(this, request.key(), request.timeoutNanos(), client).start();
+                new StrongRead(this, request, client).start();
             } else {
-                propose(request.key(), request.change(), request.timeoutNanos(), client);
+                propose(request, client);
             }
+        }
+    }
+
+    /** Lists a bucket's keys. */
+    public void list(ListRequest request, Consumer<ListOutcome> listener) {
+        if (shard.inFlight().admit(listener)) {
+            Consumer<ListOutcome> client = shard.inFlight().counted(listener);
+            new ListOperation<>(shard, request, new StrongListing(shard), client).start();
         }
     }
 
@@ -78,20 +87,18 @@ public final class StrongCoordinator {
     }
 
     /**
-     * Has the change proposed by whoever proposes the key's changes.
-     *
-     * @param change null to settle what the key holds, and read that
+     * Has the request proposed by whoever proposes the key's changes: a change, or a read that has
+     * to settle what the key holds or to record its token.
      */
-    void propose(
-            Key key, @Nullable Change change, long timeoutNanos, Consumer<StrongOutcome> listener) {
+    void propose(StrongRequest request, Consumer<StrongOutcome> listener) {
         List<NodeId> candidates =
-                StrongKeySpace.electorate(shard, key).lists().getFirst().stream()
+                StrongKeySpace.electorate(shard, request.key()).lists().getFirst().stream()
                         .filter(node -> node.equals(shard.self()) || shard.isInReach(node))
                         .toList();
         if (!candidates.isEmpty() && candidates.getFirst().equals(shard.self())) {
-            proposeHere(key, change, timeoutNanos, listener);
+            proposeHere(request, listener);
         } else {
-            new HandOver(this, key, change, candidates, timeoutNanos, listener).start();
+            new HandOver(this, request, candidates, listener).start();
         }
     }
 
@@ -119,20 +126,22 @@ public final class StrongCoordinator {
                                 new RegisterReply.Settled(request.id(), shard.epoch(), outcome));
         if (shard.inFlight().admit(asker)) {
             proposeHere(
-                    request.key(),
-                    request.change(),
-                    request.timeoutMillis() * 1_000_000L,
+                    new StrongRequest(
+                            request.key(),
+                            request.change(),
+                            request.fence(),
+                            request.timeoutMillis() * 1_000_000L),
                     shard.inFlight().counted(asker));
         }
     }
 
-    void proposeHere(
-            Key key, @Nullable Change change, long timeoutNanos, Consumer<StrongOutcome> listener) {
+    void proposeHere(StrongRequest request, Consumer<StrongOutcome> listener) {
+        Key key = request.key();
         KeyProposer proposer = proposerOf(key);
         Environment.Timer[] deadline = new Environment.Timer[1];
         Proposal proposal =
                 new Proposal(
-                        wish(change),
+                        wish(request),
                         outcome -> {
                             Environment.Timer timer = deadline[0];
                             if (timer != null) {
@@ -144,22 +153,27 @@ public final class StrongCoordinator {
         deadline[0] =
                 shard.environment()
                         .after(
-                                timeoutNanos,
+                                request.timeoutNanos(),
                                 () -> {
                                     proposer.proposer().withdraw(proposal);
                                     restIfIdle(key, proposer);
                                 });
-        if (change == null) {
+        if (request.change() == null && request.fence() == null) {
             proposer.proposer().settle(proposal);
         } else {
             proposer.proposer().propose(proposal);
         }
     }
 
-    private Wish wish(@Nullable Change change) {
+    private Wish wish(StrongRequest request) {
+        StrongRequest.Change change = request.change();
         return change == null
-                ? Wish.Read.READ
-                : new Wish.Write(ballots.nextVersion(), change.condition(), change.content());
+                ? new Wish.Read(request.fence())
+                : new Wish.Write(
+                        ballots.nextVersion(),
+                        change.condition(),
+                        change.content(),
+                        request.fence());
     }
 
     private KeyProposer proposerOf(Key key) {

@@ -1,6 +1,7 @@
 package coterie.replication.strong;
 
 import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
 import coterie.replication.register.Answer;
 import coterie.replication.register.Outcome;
 import coterie.replication.register.Proposal;
@@ -15,26 +16,26 @@ import java.util.function.Consumer;
 
 /**
  * A client's read of a strong key: asks the replicas, and where they cannot tell what is chosen,
- * asks them once more, since a write may be on its way; then it has a round settle it.
+ * asks them once more, since a write may be on its way; then it has a round settle it. A round also
+ * records the token with which the read comes, where none as high has touched the key.
  */
 final class StrongRead {
 
     private static final int LOOKS = 2;
 
     private final StrongCoordinator coordinator;
-    private final Key key;
+    private final StrongRequest request;
     private final long deadline;
     private final Consumer<StrongOutcome> listener;
     private int looks;
 
     StrongRead(
             StrongCoordinator coordinator,
-            Key key,
-            long timeoutNanos,
+            StrongRequest request,
             Consumer<StrongOutcome> listener) {
         this.coordinator = coordinator;
-        this.key = key;
-        this.deadline = coordinator.shard().environment().nanos() + timeoutNanos;
+        this.request = request;
+        this.deadline = coordinator.shard().environment().nanos() + request.timeoutNanos();
         this.listener = listener;
     }
 
@@ -42,13 +43,15 @@ final class StrongRead {
         looks++;
         Proposal proposal =
                 new Proposal(
-                        Wish.Read.READ,
+                        new Wish.Read(request.fence()),
                         outcome -> {
                             if (outcome instanceof Outcome.Found(var state)) {
                                 listener.accept(KeyProposer.shown(state));
+                            } else if (outcome instanceof Outcome.Fenced(var by)) {
+                                listener.accept(new StrongOutcome.Fenced(by));
                             }
                         });
-        look(coordinator, key, proposal, remainingNanos(), this::goOn);
+        look(coordinator, request.key(), proposal, remainingNanos(), this::goOn);
     }
 
     private long remainingNanos() {
@@ -56,10 +59,11 @@ final class StrongRead {
     }
 
     private void goOn() {
-        if (looks < LOOKS) {
+        boolean mayHaveToRecord = request.fence() != null;
+        if (looks < LOOKS && !mayHaveToRecord) {
             start();
         } else {
-            coordinator.propose(key, null, remainingNanos(), listener);
+            coordinator.propose(request.within(remainingNanos()), listener);
         }
     }
 

@@ -7,6 +7,7 @@ import coterie.replication.message.Reply.Reason;
 import coterie.replication.register.Acceptor;
 import coterie.replication.register.Answer;
 import coterie.replication.register.PartitionState;
+import coterie.replication.register.PartitionState.Part;
 import coterie.replication.register.Question;
 import coterie.replication.register.Register;
 import coterie.replication.register.RegisterCodec;
@@ -39,7 +40,9 @@ public final class StrongReplica {
     /** Answers with {@link RegisterReply.Said}, or refuses; what was promised is durable then. */
     public void answer(RegisterRequest.Ask request, Consumer<Reply> listener) {
         Key key = request.key();
-        if (!request.epoch().equals(shard.epoch())) {
+        if (!shard.knowsItsAge()) {
+            listener.accept(refused(request, Reason.NOT_READY));
+        } else if (!request.epoch().equals(shard.epoch())) {
             listener.accept(refused(request, Reason.OTHER_EPOCH));
         } else if (!StrongKeySpace.electorate(shard, key).members().contains(shard.self())) {
             listener.accept(refused(request, Reason.MISDIRECTED));
@@ -60,7 +63,7 @@ public final class StrongReplica {
     }
 
     private Optional<Answer> read(Cell partition, Cell register, RegisterRequest.Ask request) {
-        Acceptor acceptor = acceptor(partition, register, isSettled());
+        Acceptor acceptor = acceptor(request.epoch().value(), partition, register, isSettled());
         return Optional.ofNullable(acceptor).map(held -> held.answer(request.question()));
     }
 
@@ -69,7 +72,11 @@ public final class StrongReplica {
         shard.engine()
                 .change(
                         shard.rings().partitionOf(request.key()),
-                        new Asked(request.key(), request.question(), isSettled()),
+                        new Asked(
+                                request.epoch().value(),
+                                request.key(),
+                                request.question(),
+                                isSettled()),
                         new CellListener<Optional<Answer>>() {
                             @Override
                             public boolean isStillWanted() {
@@ -102,31 +109,36 @@ public final class StrongReplica {
         return new Reply.Refused(request.id(), shard.epoch(), reason);
     }
 
+    /** Answers, and stores what the replica has become. */
+    static Answer answer(Acceptor acceptor, Key key, Question question, Cells cells) {
+        PartitionState partition = acceptor.partition();
+        Register before = acceptor.register();
+        Answer answer = acceptor.answer(question);
+        Register after = acceptor.register();
+        if (!acceptor.partition().equals(partition)) {
+            OwnCell.put(cells, acceptor.partition());
+        }
+        if (after == null) {
+            if (before != null) {
+                cells.remove(key);
+            }
+        } else if (!after.equals(before)) {
+            cells.put(key, RegisterCodec.encode(after), true);
+        }
+        return answer;
+    }
+
     /** A question, as it is answered inside the shard's commit. */
-    private record Asked(Key key, Question question, boolean isSettled)
+    private record Asked(long epoch, Key key, Question question, boolean isSettled)
             implements CellUpdate<Optional<Answer>> {
 
         @Override
         public Optional<Answer> apply(Cells cells) {
-            Acceptor acceptor = acceptor(cells.own(), cells.get(key), isSettled);
+            Acceptor acceptor = acceptor(epoch, cells.own(), cells.get(key), isSettled);
             if (acceptor == null) {
                 return Optional.empty();
             }
-            PartitionState partition = acceptor.partition();
-            Register before = acceptor.register();
-            Answer answer = acceptor.answer(question);
-            Register after = acceptor.register();
-            if (!acceptor.partition().equals(partition)) {
-                cells.putOwn(RegisterCodec.encode(acceptor.partition()));
-            }
-            if (after == null) {
-                if (before != null) {
-                    cells.remove(key);
-                }
-            } else if (!after.equals(before)) {
-                cells.put(key, RegisterCodec.encode(after), after.state().isPresent());
-            }
-            return Optional.of(answer);
+            return Optional.of(StrongReplica.answer(acceptor, key, question, cells));
         }
 
         @Override
@@ -143,13 +155,16 @@ public final class StrongReplica {
         }
     }
 
-    /** Null where this node does not take part in the partition, or has lost what it knew of it. */
-    private static @Nullable Acceptor acceptor(Cell own, Cell ofKey, boolean isSettled) {
+    /**
+     * Null where this node does not take part in the partition in that epoch, or has lost what it
+     * knew of it.
+     */
+    static @Nullable Acceptor acceptor(long epoch, Cell own, Cell ofKey, boolean isSettled) {
+        PartitionState partition = partition(epoch, own);
+        if (partition == null) {
+            return null;
+        }
         try {
-            if (!(own instanceof Cell.Holds(byte[] content))) {
-                return null;
-            }
-            PartitionState partition = RegisterCodec.decodePartition(content);
             return switch (ofKey) {
                 case Cell.Missing _ -> new Acceptor(partition, null, isSettled);
                 case Cell.Damaged _ -> Acceptor.damaged(partition, isSettled);
@@ -159,5 +174,14 @@ public final class StrongReplica {
         } catch (MalformedException e) {
             throw new IllegalStateException("a sound cell that makes no sense", e);
         }
+    }
+
+    /** What this node knows of the partition, if it takes part in it in that epoch, or null. */
+    static @Nullable PartitionState partition(long epoch, Cell own) {
+        OwnCell found = OwnCell.of(own);
+        PartitionState partition = found == null ? null : found.state();
+        boolean takesPart =
+                partition != null && partition.epoch() == epoch && partition.part() != Part.NONE;
+        return takesPart ? partition : null;
     }
 }

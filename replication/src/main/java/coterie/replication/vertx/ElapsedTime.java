@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * ring that has long gone. Elsewhere {@code nanoTime} is taken as it is; on Windows it goes on. A
  * virtual machine that its host has paused cannot tell: all of its clocks stood still.
  */
-final class ElapsedTime {
+public final class ElapsedTime {
 
     /** {@code CLOCK_BOOTTIME}. */
     private static final int LINUX = 7;
@@ -58,7 +58,7 @@ final class ElapsedTime {
     }
 
     /** In nanoseconds; from any thread. */
-    static long nanos() {
+    public static long nanos() {
         if (READ == null) {
             return System.nanoTime();
         }

@@ -266,6 +266,8 @@ class RingDutiesTest {
                     Rehearsal rehearsal = new Rehearsal(seed, 5);
                     SplittableRandom random = new SplittableRandom(seed);
                     int nextId = 6;
+                    List.copyOf(rehearsal.lives.keySet())
+                            .forEach(node -> rehearsal.replaceDisk(node, 0));
                     rehearsal.run(20 * SECOND);
                     for (int i = 0; i < 40; i++) {
                         nextId = act(rehearsal, random, nextId);
@@ -288,6 +290,7 @@ class RingDutiesTest {
                 NodeId joiner = new NodeId("n" + nextId);
                 rehearsal.propose(any, new RingChange.Join(Member.of(joiner)));
                 rehearsal.enter(joiner, any);
+                rehearsal.replaceDisk(joiner, 0);
                 return nextId + 1;
             }
             case 2 -> rehearsal.propose(any, new RingChange.Reshape(member(known, member, random)));

@@ -49,6 +49,8 @@ class MessageCodecTest {
                     // Records that hold arrays have no equality of their own; their bytes above
                     // stand in for it.
                     if (!(message instanceof Request.ListKeys)
+                            && !(message instanceof RegisterRequest.ListRegisters)
+                            && !(message instanceof RegisterReply.Listed)
                             && !(message instanceof Reply.Keys)) {
                         assertThat(back).isEqualTo(message);
                     }
@@ -57,6 +59,10 @@ class MessageCodecTest {
         assertThat(kinds)
                 .containsExactlyInAnyOrder(
                         "Ask",
+                        "Fetch",
+                        "Registers",
+                        "ListRegisters",
+                        "Listed",
                         "Propose",
                         "Said",
                         "Settled",

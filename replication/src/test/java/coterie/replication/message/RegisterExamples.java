@@ -6,12 +6,14 @@ import coterie.replication.api.StrongRequest.Change;
 import coterie.replication.register.Answer;
 import coterie.replication.register.Ballot;
 import coterie.replication.register.Condition;
+import coterie.replication.register.Fence;
 import coterie.replication.register.Memory;
 import coterie.replication.register.Question;
 import coterie.replication.register.State;
 import coterie.replication.register.Version;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
+import coterie.ring.PartitionId;
 import coterie.ring.property.Gen;
 import coterie.storage.version.Content;
 import java.util.List;
@@ -23,10 +25,13 @@ import org.jspecify.annotations.Nullable;
 final class RegisterExamples {
 
     private static final Gen<Key> KEYS =
-            Gen.texts("aZ09._-", 1, Key.MAX_BUCKET_LENGTH)
+            Gen.texts("aZ09._-", 1, Key.MAX_BUCKET_LENGTH - 1)
+                    .flatMap(name -> Gen.oneOf(List.of(name, Key.OWN_BUCKET + name)))
                     .flatMap(bucket -> Gen.bytes(1, 40).map(bytes -> Key.of(bucket, bytes)));
 
     private static final Gen<byte[]> BYTES = Gen.bytes(0, 300);
+
+    private static final Gen<String> LOCKS = Gen.texts("aZ09._-", 1, 64);
 
     private RegisterExamples() {}
 
@@ -50,6 +55,10 @@ final class RegisterExamples {
         return random.nextBoolean() ? content(random) : null;
     }
 
+    private static @Nullable Fence fence(SplittableGenerator random) {
+        return random.nextBoolean() ? new Fence(LOCKS.from(random), positive(random)) : null;
+    }
+
     private static State state(SplittableGenerator random) {
         List<Memory.Run> runs =
                 Stream.generate(() ->
@@ -63,6 +72,7 @@ final class RegisterExamples {
         return new State(
                 random.nextBoolean() ? version(random) : null,
                 maybe(random),
+                fence(random),
                 new Memory(runs, ballot(random)));
     }
 
@@ -103,26 +113,69 @@ final class RegisterExamples {
     }
 
     private static StrongOutcome outcome(SplittableGenerator random) {
-        return switch (random.nextInt(5)) {
+        return switch (random.nextInt(6)) {
             case 0 -> new StrongOutcome.Found(version(random), content(random));
             case 1 -> StrongOutcome.Absent.ABSENT;
             case 2 -> new StrongOutcome.Changed(random.nextBoolean() ? version(random) : null);
             case 3 ->
                     new StrongOutcome.ConditionFailed(
                             random.nextBoolean() ? version(random) : null);
+            case 4 -> new StrongOutcome.Fenced(new Fence(LOCKS.from(random), positive(random)));
             default -> new Failure.QuorumNotMet(2, 1, List.of(), Failure.Outcome.NOTHING_DONE);
         };
     }
 
     static Message message(long id, Epoch epoch, SplittableGenerator random) {
         int timeoutMillis = random.nextInt(Integer.MAX_VALUE);
-        return switch (random.nextInt(4)) {
+        return switch (random.nextInt(8)) {
+            case 6 ->
+                    new RegisterRequest.ListRegisters(
+                            new Request.ListKeys(
+                                    id,
+                                    epoch,
+                                    PartitionId.of(random.nextInt(4_096)),
+                                    KEYS.from(random).bucket(),
+                                    BYTES.from(random),
+                                    random.nextBoolean() ? BYTES.from(random) : null,
+                                    random.nextInt(Integer.MAX_VALUE)));
+            case 7 -> {
+                List<RegisterReply.Listed.Entry> entries =
+                        Stream.generate(() ->
+                                        new RegisterReply.Listed.Entry(
+                                                KEYS.from(random).bytes(),
+                                                ballot(random),
+                                                random.nextBoolean()))
+                                .limit(random.nextInt(5))
+                                .toList();
+                boolean hasMore = !entries.isEmpty() && random.nextBoolean();
+                yield new RegisterReply.Listed(id, epoch, entries, hasMore);
+            }
+            case 4 ->
+                    new RegisterRequest.Fetch(
+                            id,
+                            epoch,
+                            PartitionId.of(random.nextInt(4_096)),
+                            random.nextBoolean() ? KEYS.from(random) : null);
+            case 5 ->
+                    new RegisterReply.Registers(
+                            id,
+                            epoch,
+                            List.of(
+                                    new RegisterReply.Registers.Held(
+                                            KEYS.from(random),
+                                            new Question.Copy(ballot(random), state(random)))),
+                            random.nextBoolean() ? KEYS.from(random) : null);
             case 0 ->
                     new RegisterRequest.Ask(
                             id, epoch, KEYS.from(random), question(random), timeoutMillis);
             case 1 ->
                     new RegisterRequest.Propose(
-                            id, epoch, KEYS.from(random), change(random), timeoutMillis);
+                            id,
+                            epoch,
+                            KEYS.from(random),
+                            change(random),
+                            fence(random),
+                            timeoutMillis);
             case 2 -> new RegisterReply.Said(id, epoch, answer(random));
             default -> new RegisterReply.Settled(id, epoch, outcome(random));
         };

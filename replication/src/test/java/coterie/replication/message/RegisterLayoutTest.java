@@ -2,18 +2,22 @@ package coterie.replication.message;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest.Change;
 import coterie.replication.register.Answer;
 import coterie.replication.register.Ballot;
 import coterie.replication.register.Condition;
+import coterie.replication.register.Fence;
 import coterie.replication.register.Memory;
 import coterie.replication.register.Question;
 import coterie.replication.register.State;
 import coterie.replication.register.Version;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
+import coterie.ring.PartitionId;
+import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
 import coterie.storage.version.Content;
 import java.util.HexFormat;
@@ -33,15 +37,19 @@ class RegisterLayoutTest {
     private static final String VERSION_BYTES = "00000000000000b2" + "07";
     private static final Content CONTENT = new Content("t", "v".getBytes(UTF_8));
     private static final String CONTENT_BYTES = "01" + "0174" + "0176";
+    private static final Fence FENCE = new Fence("l", 300);
+    private static final String FENCE_BYTES = "016c" + "ac02";
     private static final State STATE =
             new State(
                     VERSION,
                     CONTENT,
+                    FENCE,
                     new Memory(List.of(new Memory.Run(BALLOT, 0xB2, 6, 7)), Ballot.NONE));
     private static final String STATE_BYTES =
             "01"
                     + VERSION_BYTES
                     + CONTENT_BYTES
+                    + FENCE_BYTES
                     + ("00" + "00" + "0000000000000000")
                     + ("01" + BALLOT_BYTES + "00000000000000b2" + "06" + "07");
 
@@ -82,10 +90,45 @@ class RegisterLayoutTest {
     void layOutWhatIsHandedOver() {
         Change change = new Change(new Condition.Unchanged(VERSION), CONTENT);
         assertLayout(
-                new RegisterRequest.Propose(0x102, EPOCH, KEY, change, 1_000),
-                "21" + HEAD + KEY_BYTES + "000003e8" + "03" + VERSION_BYTES + CONTENT_BYTES);
+                new RegisterRequest.Propose(0x102, EPOCH, KEY, change, FENCE, 1_000),
+                "21"
+                        + (HEAD + KEY_BYTES + "000003e8")
+                        + ("03" + VERSION_BYTES + CONTENT_BYTES + FENCE_BYTES));
+        assertLayout(
+                new RegisterRequest.Propose(0x102, EPOCH, KEY, null, null, 1_000),
+                "21" + HEAD + KEY_BYTES + "000003e8" + "00" + "00");
         assertLayout(
                 new RegisterReply.Settled(0x102, EPOCH, new StrongOutcome.Changed(VERSION)),
                 "b1" + HEAD + "02" + "01" + VERSION_BYTES);
+        assertLayout(
+                new RegisterReply.Settled(0x102, EPOCH, new StrongOutcome.Fenced(FENCE)),
+                "b1" + HEAD + "05" + FENCE_BYTES);
+    }
+
+    @Test
+    void layOutListings() {
+        byte[] k = "k".getBytes(UTF_8);
+        assertLayout(
+                new RegisterRequest.ListRegisters(
+                        new Request.ListKeys(0x102, EPOCH, new PartitionId(63), "b", k, k, 100)),
+                "23" + HEAD + "003f" + "0162" + "01" + "00000064" + "016b" + "016b");
+        assertLayout(
+                new RegisterReply.Listed(
+                        0x102,
+                        EPOCH,
+                        List.of(
+                                new RegisterReply.Listed.Entry(k, BALLOT, true),
+                                new RegisterReply.Listed.Entry(k, BALLOT, false)),
+                        true),
+                "b3" + HEAD + "01" + "02" + "016b01" + BALLOT_BYTES + "016b00" + BALLOT_BYTES);
+        assertLayout(
+                new RegisterReply.Listed(0x102, EPOCH, List.of(), false), "b3" + HEAD + "0000");
+    }
+
+    @Test
+    void whatIsToFollowNoRegisterIsRefused() {
+        byte[] frame = HexFormat.of().parseHex("b3" + HEAD + "0100");
+        assertThatThrownBy(() -> MessageCodec.decode(frame, 0, frame.length))
+                .isInstanceOf(MalformedException.class);
     }
 }

@@ -4,7 +4,9 @@ import coterie.replication.register.Linearizability.Ended;
 import coterie.replication.register.Linearizability.Request;
 import coterie.replication.register.Linearizability.Wanted;
 import coterie.storage.version.Content;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +16,7 @@ final class Clients {
     private final RegisterCluster cluster;
     private final TreeMap<Long, Asked> asked = new TreeMap<>();
     private final TreeMap<Long, Version> versions = new TreeMap<>();
+    private @Nullable SplittableRandom tokens;
 
     Clients(RegisterCluster cluster) {
         this.cluster = cluster;
@@ -24,16 +27,28 @@ final class Clients {
         private final String key;
         private final Wanted wanted;
         private final long name;
+        private final long token;
         private final long began;
         private @Nullable Ended ended;
         private boolean isNothingDone;
 
-        Asked(String key, Wanted wanted, long name, long began) {
+        Asked(String key, Wanted wanted, long name, long token, long began) {
             this.key = key;
             this.wanted = wanted;
             this.name = name;
+            this.token = token;
             this.began = began;
         }
+    }
+
+    /** In every fifth seed most requests come with a lock's token, and some with an old one. */
+    void drawTokens(long seed) {
+        tokens = seed % 5 == 4 ? new SplittableRandom(seed) : null;
+    }
+
+    private long newToken(long name) {
+        SplittableRandom random = tokens;
+        return random == null || random.nextInt(3) == 0 ? 0 : 1 + name / 4 + random.nextInt(2);
     }
 
     boolean hasAsked(long name) {
@@ -43,14 +58,13 @@ final class Clients {
     /** Begins a request. */
     Proposal ask(long name, String key, Wanted wanted) {
         boolean isRead = wanted instanceof Wanted.Read;
-        Asked request = new Asked(key, wanted, isRead ? 0 : name, cluster.time());
+        Asked request = new Asked(key, wanted, isRead ? 0 : name, newToken(name), cluster.time());
         asked.put(name, request);
         return proposal(name, request);
     }
 
     private Proposal proposal(long name, Asked request) {
-        return new Proposal(
-                wish(name, request.key, request.wanted), outcome -> heard(request, outcome));
+        return new Proposal(wish(name, request), outcome -> heard(request, outcome));
     }
 
     /** The same write for another proposer. */
@@ -88,16 +102,22 @@ final class Clients {
         return versions.getOrDefault(name, new Version(1, name));
     }
 
-    private Wish wish(long name, String key, Wanted wanted) {
-        Version version = versions.computeIfAbsent(name, _ -> newVersion(name, key));
-        Content content = content(name);
-        return switch (wanted) {
-            case Wanted.Read _ -> Wish.Read.READ;
-            case Wanted.Put _ -> new Wish.Write(version, Condition.Always.ALWAYS, content);
-            case Wanted.Delete _ -> new Wish.Write(version, Condition.Always.ALWAYS, null);
-            case Wanted.PutIfAbsent _ -> new Wish.Write(version, Condition.Absent.ABSENT, content);
-            case Wanted.PutIfUnchanged(long since) ->
-                    new Wish.Write(version, new Condition.Unchanged(versionOf(since)), content);
+    private Wish wish(long name, Asked request) {
+        Version version = versions.computeIfAbsent(name, _ -> newVersion(name, request.key));
+        Fence fence = request.token == 0 ? null : new Fence("lock", request.token);
+        Condition condition =
+                switch (request.wanted) {
+                    case Wanted.PutIfAbsent _ -> Condition.Absent.ABSENT;
+                    case Wanted.PutIfUnchanged(long since) ->
+                            new Condition.Unchanged(versionOf(since));
+                    case Wanted.Read _, Wanted.Put _, Wanted.Delete _, Wanted.Touch _ ->
+                            Condition.Always.ALWAYS;
+                };
+        return switch (request.wanted) {
+            case Wanted.Read _, Wanted.Touch _ -> new Wish.Read(fence);
+            case Wanted.Delete _ -> new Wish.Write(version, condition, null, fence);
+            case Wanted.Put _, Wanted.PutIfAbsent _, Wanted.PutIfUnchanged _ ->
+                    new Wish.Write(version, condition, content(name), fence);
         };
     }
 
@@ -109,7 +129,7 @@ final class Clients {
             case Outcome.NotDone _ -> request.isNothingDone = true;
             case Outcome.Unknown _ ->
                     request.isNothingDone = cluster.has(RegisterFault.SURE_FAILURE);
-            case Outcome.Found _, Outcome.ConditionFailed _, Outcome.Written _ ->
+            case Outcome.Found _, Outcome.ConditionFailed _, Outcome.Fenced _, Outcome.Written _ ->
                     request.ended = ended(cluster.time(), outcome);
         }
     }
@@ -126,16 +146,26 @@ final class Clients {
 
     /** The requests to a key that may have had an effect, or were answered. */
     List<Request> history(String key) {
-        return asked.values().stream()
-                .filter(one -> one.key.equals(key) && !one.isNothingDone)
-                .map(one -> new Request(one.name, one.wanted, one.began, one.ended))
-                .toList();
+        List<Request> history = new ArrayList<>();
+        TreeMap<Long, Long> touches = new TreeMap<>();
+        for (Asked one : asked.values()) {
+            if (one.key.equals(key) && !one.isNothingDone) {
+                history.add(new Request(one.name, one.wanted, one.token, one.began, one.ended));
+            }
+            if (one.key.equals(key) && one.token != 0) {
+                touches.merge(one.token, one.began, Math::min);
+            }
+        }
+        touches.forEach((token, began) ->
+                history.add(new Request(0, Wanted.Touch.TOUCH, token, began, null)));
+        return history;
     }
 
     static Ended ended(long at, Outcome outcome) {
         return switch (outcome) {
             case Outcome.Found(State state) -> new Ended(at, false, shown(state));
             case Outcome.ConditionFailed(State state) -> new Ended(at, false, shown(state));
+            case Outcome.Fenced _ -> new Ended(at, false, Linearizability.FENCED);
             case Outcome.Written _ -> new Ended(at, true, 0);
             case Outcome.Unknown _, Outcome.NotDone _ ->
                     throw new IllegalArgumentException("no answer: " + outcome);

@@ -36,10 +36,10 @@ final class FaultyProposer extends Proposer {
     @Override
     boolean mayAnswer(Judgement judged, List<Proposal> proposals) {
         if (fault == RegisterFault.FAIL_AFTER_ACCEPT) {
-            return judged.effects().isEmpty();
+            return !judged.isChange();
         }
         if (fault == RegisterFault.OWN_ID_UNSETTLED) {
-            return judged.effects().isEmpty()
+            return !judged.isChange()
                     && proposals.stream().anyMatch(proposal -> proposal.sentIn() != null);
         }
         return super.mayAnswer(judged, proposals);

@@ -18,13 +18,18 @@ public final class Linearizability {
 
     public static final int MOST = 62;
 
+    /** What a request was shown that was refused for its token. */
+    public static final long FENCED = -1;
+
     /**
      * One request.
      *
      * @param write the name of the write, or 0 for a read
+     * @param token of the lock with which it came, or 0
      * @param ended null where nobody heard of an answer
      */
-    public record Request(long write, Wanted wanted, long began, @Nullable Ended ended) {}
+    public record Request(
+            long write, Wanted wanted, long token, long began, @Nullable Ended ended) {}
 
     /** What it asks for. */
     public sealed interface Wanted {
@@ -45,30 +50,47 @@ public final class Linearizability {
         }
 
         record PutIfUnchanged(long since) implements Wanted {}
+
+        /**
+         * Nothing but to record a token. A request with one does so some time before it takes
+         * effect, and maybe where it never does; of all with the same token the first is enough.
+         */
+        enum Touch implements Wanted {
+            TOUCH
+        }
     }
 
     /**
      * How it ended.
      *
      * @param succeeded whether a write took effect
-     * @param shown the write whose value a read or a refusal showed, 0 for none
+     * @param shown the write whose value a read or a refusal showed, 0 for none, or {@link #FENCED}
      */
     public record Ended(long at, boolean succeeded, long shown) {}
 
-    private record Tried(long done, long value) {}
+    private record Tried(long done, long value, long token) {}
 
     private Linearizability() {}
 
     public static boolean holds(List<Request> history) {
         Set<Long> seen = new HashSet<>();
+        long fenced = Long.MAX_VALUE;
         for (Request one : history) {
             Ended ended = one.ended();
             seen.add(ended == null ? 0 : ended.shown());
+            fenced = isFenced(one) ? Math.min(fenced, one.token()) : fenced;
             if (one.wanted() instanceof Wanted.PutIfUnchanged(long since)) {
                 seen.add(since);
             }
         }
-        List<Request> requests = history.stream().filter(one -> mayMatter(one, seen)).toList();
+        long leastFenced = fenced;
+        List<Request> requests =
+                history.stream()
+                        .filter(one ->
+                                one.wanted() instanceof Wanted.Touch
+                                        ? one.token() > leastFenced
+                                        : mayMatter(one, seen))
+                        .toList();
         if (requests.size() > MOST) {
             throw new IllegalArgumentException(requests.size() + " requests, over " + MOST);
         }
@@ -78,7 +100,7 @@ public final class Linearizability {
         }
         Set<Tried> tried = new HashSet<>();
         Deque<Tried> open = new ArrayDeque<>();
-        open.push(new Tried(0, 0));
+        open.push(new Tried(0, 0, 0));
         while (!open.isEmpty()) {
             Tried next = open.pop();
             if ((next.done() & must) == must) {
@@ -89,6 +111,11 @@ public final class Linearizability {
             }
         }
         return false;
+    }
+
+    private static boolean isFenced(Request request) {
+        Ended ended = request.ended();
+        return ended != null && ended.shown() == FENCED;
     }
 
     /**
@@ -112,9 +139,11 @@ public final class Linearizability {
         for (int i = 0; i < requests.size(); i++) {
             Request request = requests.get(i);
             if ((tried.done() >> i & 1) == 0 && request.began() <= firstEnd) {
-                long after = after(request, tried.value());
-                if (after >= 0) {
-                    open.push(new Tried(tried.done() | 1L << i, after));
+                boolean isLower = request.token() != 0 && request.token() < tried.token();
+                long after = isLower ? tried.value() : after(request, tried.value());
+                if (after >= 0 && isLower == isFenced(request)) {
+                    long token = Math.max(tried.token(), request.token());
+                    open.push(new Tried(tried.done() | 1L << i, after, token));
                 }
             }
         }
@@ -127,14 +156,23 @@ public final class Linearizability {
         boolean holds =
                 switch (request.wanted()) {
                     case Wanted.Read _ -> false;
-                    case Wanted.Put _, Wanted.Delete _ -> true;
+                    case Wanted.Put _, Wanted.Delete _, Wanted.Touch _ -> true;
                     case Wanted.PutIfAbsent _ -> value == 0;
                     case Wanted.PutIfUnchanged(long since) -> value != 0 && value == since;
                 };
         Ended ended = request.ended();
         boolean succeeds = ended == null || ended.succeeded();
         if (succeeds) {
-            long written = request.wanted() instanceof Wanted.Delete ? 0 : request.write();
+            long written =
+                    switch (request.wanted()) {
+                        case Wanted.Delete _ -> 0;
+                        case Wanted.Touch _ -> value;
+                        case Wanted.Read _,
+                                Wanted.Put _,
+                                Wanted.PutIfAbsent _,
+                                Wanted.PutIfUnchanged _ ->
+                                request.write();
+                    };
             return holds ? written : -1;
         }
         return !holds && ended != null && ended.shown() == value ? value : -1;

@@ -137,6 +137,12 @@ final class NodeProposers {
             }
         }
 
+        @Override
+        boolean mayAnswer(Judgement judged) {
+            boolean isRead = proposal().wish() instanceof Wish.Read;
+            return (isRead && has(RegisterFault.READ_NO_RECORD)) || super.mayAnswer(judged);
+        }
+
         private void answerHighest() {
             if (cluster.electorate(node.epoch).isQuorum(heard::containsKey)) {
                 readings.remove(this);

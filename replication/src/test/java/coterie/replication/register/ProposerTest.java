@@ -17,7 +17,7 @@ class ProposerTest {
     private final List<Proposal> looking = new ArrayList<>();
     private final List<Question> asked = new ArrayList<>();
     private final Proposer proposer = new Proposer(new Port());
-    private final PartitionState partition = PartitionState.founding(1);
+    private final PartitionState partition = PartitionState.founding(1, PartitionState.Part.MEMBER);
     private Acceptor replica = new Acceptor(partition, null, true);
 
     private final class Port implements Proposer.Port {
@@ -60,7 +60,7 @@ class ProposerTest {
 
     private static Proposal write(long number, Condition condition, List<Outcome> outcomes) {
         Version version = new Version(1, number);
-        return new Proposal(new Wish.Write(version, condition, CONTENT), outcomes::add);
+        return new Proposal(new Wish.Write(version, condition, CONTENT, null), outcomes::add);
     }
 
     @Test
@@ -79,12 +79,63 @@ class ProposerTest {
 
         proposer.propose(
                 new Proposal(
-                        new Wish.Write(new Version(1, 3), Condition.Always.ALWAYS, null), _ -> {}));
+                        new Wish.Write(new Version(1, 3), Condition.Always.ALWAYS, null, null),
+                        _ -> {}));
         proposer.settle(late);
         answerAll();
 
         Answer.Known known = (Answer.Known) replica.answer(Question.Read.READ);
         assertThat(known.state().version()).isEqualTo(new Version(1, 3));
         assertThat(proposer.isIdle()).isTrue();
+    }
+
+    private State held() {
+        return ((Answer.Known) replica.answer(Question.Read.READ)).state();
+    }
+
+    private void read(Fence fence, List<Outcome> outcomes) {
+        proposer.propose(new Proposal(new Wish.Read(fence), outcomes::add));
+        answerAll();
+    }
+
+    @Test
+    void aReadIsAnsweredOnceItsTokenIsRecorded() {
+        List<Outcome> outcomes = new ArrayList<>();
+        proposer.propose(write(1, Condition.Always.ALWAYS, outcomes));
+        answerAll();
+        Fence fence = new Fence("lock", 5);
+
+        proposer.propose(new Proposal(new Wish.Read(fence), outcomes::add));
+        assertThat(outcomes).hasSize(1);
+        answerAll();
+
+        assertThat(held().fence()).isEqualTo(fence);
+        assertThat(held().version()).isEqualTo(new Version(1, 1));
+        assertThat(outcomes).hasSize(2).last().isEqualTo(new Outcome.Found(held()));
+    }
+
+    @Test
+    void aReadWhoseTokenIsRecordedChangesNothing() {
+        Fence fence = new Fence("lock", 5);
+        read(fence, new ArrayList<>());
+
+        Proposal again = new Proposal(new Wish.Read(fence), _ -> {});
+        proposer.propose(again);
+
+        assertThat(asked).isEmpty();
+        assertThat(looking).containsExactly(again);
+    }
+
+    @Test
+    void aGuardedTombstoneIsNotForgotten() {
+        read(new Fence("lock", 5), new ArrayList<>());
+        Wish delete = new Wish.Write(new Version(1, 1), Condition.Always.ALWAYS, null, null);
+        proposer.propose(new Proposal(delete, _ -> {}));
+        answerAll();
+        Ballot ballot = ((Answer.Known) replica.answer(Question.Read.READ)).ballot();
+
+        assertThat(replica.answer(new Question.Hold(ballot))).isEqualTo(new Answer.Holds(false));
+        assertThat(replica.answer(new Question.Drop(ballot))).isEqualTo(new Answer.Holds(false));
+        assertThat(held().fence()).isEqualTo(new Fence("lock", 5));
     }
 }

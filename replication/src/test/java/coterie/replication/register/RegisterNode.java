@@ -1,5 +1,6 @@
 package coterie.replication.register;
 
+import coterie.replication.register.PartitionState.Part;
 import coterie.ring.NodeId;
 import java.util.HashMap;
 import java.util.List;
@@ -7,6 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** A node of the simulation: a replica of all keys, and a proposer for whoever asks it. */
@@ -37,8 +39,7 @@ final class RegisterNode {
         this.cluster = cluster;
         this.number = number;
         this.proposers = new NodeProposers(cluster, this, 1, rounds);
-        PartitionState founding = PartitionState.founding(1);
-        this.partition = isMember ? founding : founding.left();
+        this.partition = PartitionState.founding(1, isMember ? Part.MEMBER : Part.NONE);
     }
 
     private boolean has(RegisterFault fault) {
@@ -94,9 +95,13 @@ final class RegisterNode {
                 && before.promised().isAbove(copied)) {
             return new Answer.Holds(false);
         }
+        boolean mayRemove = question instanceof Question.Hold || question instanceof Question.Drop;
+        if (mayRemove && before != null && has(RegisterFault.GC_TOKENS)) {
+            registers.put(key, Forgetful.unguarded(before));
+        }
         PartitionState was = partition;
         if (question instanceof Question.Copy && has(RegisterFault.COPY_BELOW_FLOOR)) {
-            partition = new PartitionState(was.since(), was.whole(), Ballot.NONE, was.high());
+            partition = Forgetful.floorless(was);
         }
         Answer answer = store(key, acceptor(key), question);
         Register after = registers.get(key);
@@ -172,57 +177,62 @@ final class RegisterNode {
         }
     }
 
-    /** Comes to the next epoch, one after the other. */
+    /**
+     * Comes to a later epoch: one after the other, or at once, where it has slept and learns of the
+     * last one alone.
+     */
     void adopt(int until) {
+        boolean hasSlept = cluster.jumps[number] > 1;
         while (epoch < until) {
-            RegisterCluster.Ring old = cluster.ring(epoch);
-            epoch++;
-            comeTo(old, cluster.ring(epoch));
+            comeTo(hasSlept ? until : epoch + 1);
         }
         removals.clear();
         proposers.ringChanged();
     }
 
-    private void comeTo(RegisterCluster.Ring old, RegisterCluster.Ring now) {
-        boolean was = old.has(number);
-        boolean is = now.has(number);
-        if (!now.lists().getFirst().equals(old.lists().getFirst())) {
+    private void comeTo(int next) {
+        RegisterCluster.Ring old = cluster.ring(epoch);
+        RegisterCluster.Ring now = cluster.ring(next);
+        boolean hasNewDisk =
+                IntStream.rangeClosed(epoch + 1, next)
+                        .anyMatch(each -> cluster.ring(each).renewed() == number);
+        boolean hasSlept = next > epoch + 1;
+        PartitionState before = partition;
+        epoch = next;
+        partition = before.comeTo(next, part(now), hasNewDisk);
+        isBlank &= !hasNewDisk;
+        boolean begins = now.isChanging() && !old.isChanging();
+        if (partition.since() != before.since() || begins || hasSlept) {
+            learnAnew();
+        } else if (!now.lists().getFirst().equals(old.lists().getFirst())) {
             sources.clear();
         }
-        if (now.isChanging() && !old.isChanging()) {
-            learnAnew();
-            if (partition.whole() && now.lists().getFirst().contains(number)) {
-                sources.add(number);
-            }
+        if (begins && partition.whole() && partition.part() == Part.MEMBER) {
+            sources.add(number);
         }
-        if (is && !was && !isBlank) {
-            learnAnew();
-            if (has(RegisterFault.STALE_RETURN)) {
-                partition = partition.left();
+        if (partition.since() != before.since()) {
+            if (has(RegisterFault.STALE_RETURN) && !hasNewDisk) {
+                partition = Forgetful.since(partition, before);
             } else {
-                enter();
+                registers.clear();
             }
-        } else if (is && !now.isChanging() && has(RegisterFault.EARLY_FINISH)) {
+        }
+        if (has(RegisterFault.EARLY_FINISH) && now.has(number) && !now.isChanging()) {
             partition = partition.completed();
-        } else if (was && !is) {
-            partition = partition.left();
         }
-        if (now.renewed() == number) {
-            isBlank = false;
-            learnAnew();
-            enter();
+    }
+
+    private Part part(RegisterCluster.Ring ring) {
+        if (ring.lists().getFirst().contains(number)) {
+            return Part.MEMBER;
         }
+        return ring.has(number) ? Part.COMING : Part.NONE;
     }
 
     private void learnAnew() {
         isFresh = false;
         asksSince = epoch;
         sources.clear();
-    }
-
-    private void enter() {
-        registers.clear();
-        partition = PartitionState.entering(epoch);
     }
 
     void crash() {
@@ -242,6 +252,7 @@ final class RegisterNode {
         beginLife();
         if (has(RegisterFault.FORGET_EPOCH) && epoch > 1) {
             epoch--;
+            partition = Forgetful.epochBefore(partition, part(cluster.ring(epoch)));
         }
     }
 
@@ -262,7 +273,10 @@ final class RegisterNode {
         sources.clear();
         isFresh = false;
         boolean votes = has(RegisterFault.AMNESIAC_VOTES);
-        partition = votes ? PartitionState.founding(partition.since()) : partition.left();
+        partition =
+                votes
+                        ? PartitionState.founding(epoch, partition.part())
+                        : Forgetful.unsure(partition);
         isBlank = !votes && !has(RegisterFault.AMNESIAC_EPOCH);
     }
 

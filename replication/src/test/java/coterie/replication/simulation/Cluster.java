@@ -50,6 +50,7 @@ final class Cluster {
     private final Set<Mishap> mishaps = EnumSet.noneOf(Mishap.class);
     private BooleanSupplier changing = () -> false;
     private BooleanSupplier plotted = () -> false;
+    private boolean hasStrongKeys;
     private boolean healing;
     private int answered;
     private int failed;
@@ -322,6 +323,16 @@ final class Cluster {
     void heals() {
         healing = true;
         network.heal();
+    }
+
+    /** All nodes take part in strong keys from now on. */
+    void beginStrongKeys() {
+        hasStrongKeys = true;
+        processes().forEach(NodeProcess::registerDisk);
+    }
+
+    boolean hasStrongKeys() {
+        return hasStrongKeys;
     }
 
     boolean isHealing() {

@@ -110,7 +110,18 @@ final class NodeProcess {
         if (isFormer(self())) {
             leave("it finds on its disk that it is a member no more");
         } else {
+            if (cluster.hasStrongKeys()) {
+                registerDisk();
+            }
             run(node::start);
+        }
+    }
+
+    /** Takes part in strong keys, as soon as the cluster knows of the machine's disk. */
+    void registerDisk() {
+        SimulatedAgreement part = agreement;
+        if (part != null) {
+            run(() -> node.findDisk(part.registration()::diskIs));
         }
     }
 

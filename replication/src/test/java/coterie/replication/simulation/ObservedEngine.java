@@ -4,6 +4,7 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.CellListener;
+import coterie.storage.CellListing;
 import coterie.storage.CellReader;
 import coterie.storage.CellScan;
 import coterie.storage.CellUpdate;
@@ -301,7 +302,7 @@ final class ObservedEngine implements StorageEngine {
     }
 
     @Override
-    public void listCells(Listing listing, Consumer<Listing.@Nullable Page> listener) {
+    public void listCells(CellListing listing, Consumer<CellListing.@Nullable Page> listener) {
         engine.listCells(listing, listener);
     }
 

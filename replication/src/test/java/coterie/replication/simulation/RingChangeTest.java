@@ -114,7 +114,7 @@ class RingChangeTest {
         play(
                 director -> {
                     Set<Step> begun = EnumSet.noneOf(Step.class);
-                    director.tellDisk("n3", 0);
+                    List.of("n1", "n2", "n3", "n4").forEach(name -> director.tellDisk(name, 0));
                     director.atEachEpoch(now -> {
                         Undertaking change = now.undertaking();
                         if (change != null && begun.add(change.step())) {

@@ -81,6 +81,11 @@ final class Shorthand {
             case Request.Probe _ -> "Probe";
             case RegisterRequest.Ask ask ->
                     ask.question().getClass().getSimpleName() + " " + ask.key();
+            case RegisterRequest.Fetch fetch -> "Fetch of " + fetch.partition();
+            case RegisterReply.Registers page -> "Registers, " + page.registers().size();
+            case RegisterRequest.ListRegisters(var keys) ->
+                    "ListRegisters " + keys.bucket() + " of " + keys.partition();
+            case RegisterReply.Listed page -> "Listed, " + page.entries().size();
             case RegisterRequest.Propose propose -> "Propose " + propose.key();
             case RegisterReply.Said said -> said.answer().getClass().getSimpleName();
             case RegisterReply.Settled settled -> settled.outcome().getClass().getSimpleName();

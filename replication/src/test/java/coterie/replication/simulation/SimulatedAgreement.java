@@ -5,6 +5,7 @@ import coterie.consensus.paxos.DurableState;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.cluster.Agreement;
 import coterie.replication.cluster.AgreementListener;
+import coterie.replication.cluster.DiskRegistration;
 import coterie.replication.paxos.DurableStateCodec;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.StateStore;
@@ -23,6 +24,7 @@ final class SimulatedAgreement implements AgreementListener {
     private final Cluster cluster;
     private final NodeProcess process;
     private final Agreement agreement;
+    private final DiskRegistration registration;
     private AgreedState state;
 
     /**
@@ -45,10 +47,17 @@ final class SimulatedAgreement implements AgreementListener {
                         environment,
                         this);
         this.state = Objects.requireNonNull(agreement.state());
+        this.registration =
+                new DiskRegistration(process.self(), agreement, environment, () -> true);
     }
 
     Agreement agreement() {
         return agreement;
+    }
+
+    /** Has the cluster agree on which disk the machine has. */
+    DiskRegistration registration() {
+        return registration;
     }
 
     /** What the process knows to be agreed on. */

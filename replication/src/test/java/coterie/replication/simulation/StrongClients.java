@@ -131,7 +131,7 @@ final class StrongClients {
                 };
         process.node()
                 .strong(
-                        new StrongRequest(key, change, timeout),
+                        new StrongRequest(key, change, null, timeout),
                         request.answer(outcome -> {
                             heard(asked, outcome);
                             next.run();
@@ -194,6 +194,7 @@ final class StrongClients {
                 asked.isNothingDone = shown == null;
                 asked.ended = shown == null ? null : new Ended(now(), false, shown);
             }
+            case StrongOutcome.Fenced _ -> throw new AssertionError("nobody comes with a token");
             case Failure.QuorumNotMet(var _, var _, var _, Failure.Outcome left) ->
                     asked.isNothingDone = left == Failure.Outcome.NOTHING_DONE;
             case Failure _ -> asked.isNothingDone = true;
@@ -217,7 +218,7 @@ final class StrongClients {
     private static List<Request> history(List<Asked> all) {
         return all.stream()
                 .filter(one -> !one.isNothingDone)
-                .map(one -> new Request(one.name, one.wanted, one.began, one.ended))
+                .map(one -> new Request(one.name, one.wanted, 0, one.began, one.ended))
                 .toList();
     }
 

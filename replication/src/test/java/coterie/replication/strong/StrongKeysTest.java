@@ -3,21 +3,21 @@ package coterie.replication.strong;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.FoundStrongKeys;
 import coterie.replication.Troupe;
 import coterie.replication.api.Failure;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongOutcome.Absent;
 import coterie.replication.api.StrongOutcome.Changed;
 import coterie.replication.api.StrongOutcome.ConditionFailed;
+import coterie.replication.api.StrongOutcome.Fenced;
 import coterie.replication.api.StrongOutcome.Found;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.StrongRequest.Change;
 import coterie.replication.register.Condition;
+import coterie.replication.register.Fence;
 import coterie.replication.register.Version;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
-import coterie.ring.PartitionId;
 import coterie.storage.version.Content;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,31 +32,29 @@ class StrongKeysTest {
     private static final Key KEY = Key.of("b", "k".getBytes(UTF_8));
     private static final long TIMEOUT_NANOS = 5_000_000_000L;
 
-    private final Troupe troupe = founded();
-
-    private static Troupe founded() {
-        Troupe troupe = new Troupe(NODES.size(), 4);
-        for (String node : NODES) {
-            for (PartitionId partition : troupe.membership().ring().partitioner().all()) {
-                troupe.engine(node).change(partition, FoundStrongKeys.FOUND, FoundStrongKeys.HEARD);
-            }
-        }
-        troupe.pass(20);
-        return troupe;
-    }
+    private final Troupe troupe = StrongTroupe.founded(NODES.size());
 
     private static Content text(String text) {
         return new Content("text/plain", text.getBytes(UTF_8));
     }
 
     private List<StrongOutcome> ask(String node, @Nullable Change change) {
+        return ask(node, change, null);
+    }
+
+    private List<StrongOutcome> ask(String node, @Nullable Change change, @Nullable Fence fence) {
         List<StrongOutcome> outcomes = new ArrayList<>();
-        troupe.node(node).strong(new StrongRequest(KEY, change, TIMEOUT_NANOS), outcomes::add);
+        StrongRequest request = new StrongRequest(KEY, change, fence, TIMEOUT_NANOS);
+        troupe.node(node).strong(request, outcomes::add);
         return outcomes;
     }
 
     private StrongOutcome done(String node, @Nullable Change change) {
-        List<StrongOutcome> outcomes = ask(node, change);
+        return done(node, change, null);
+    }
+
+    private StrongOutcome done(String node, @Nullable Change change, @Nullable Fence fence) {
+        List<StrongOutcome> outcomes = ask(node, change, fence);
         troupe.pass(TIMEOUT_NANOS / 1_000_000 + 100);
         assertThat(outcomes).hasSize(1);
         return outcomes.getFirst();
@@ -95,6 +93,23 @@ class StrongKeysTest {
         assertThat(done("n1", null)).isEqualTo(Absent.ABSENT);
         assertThat(done("n2", ifFirst)).isEqualTo(new ConditionFailed(null));
         assertThat(put("n2", Condition.Absent.ABSENT, "three")).isNotIn(first, second);
+    }
+
+    @Test
+    void whicheverNodeATokenCameToNoNodeServesALowerOne() {
+        Version version = put("n1", Condition.Always.ALWAYS, "one");
+        long token = 0;
+        for (String reader : NODES) {
+            Fence old = new Fence("lock", token);
+            Fence taken = new Fence("lock", ++token);
+            assertThat(done(reader, null, taken)).isEqualTo(new Found(version, text("one")));
+            for (String late : NODES) {
+                Change change = new Change(Condition.Always.ALWAYS, text("late"));
+                assertThat(done(late, change, old)).isEqualTo(new Fenced(taken));
+                assertThat(done(late, null, old)).isEqualTo(new Fenced(taken));
+                assertThat(done(late, null, taken)).isEqualTo(new Found(version, text("one")));
+            }
+        }
     }
 
     @Test
@@ -165,5 +180,29 @@ class StrongKeysTest {
         assertThat(read).isInstanceOf(Failure.QuorumNotMet.class);
         assertThat(written).isInstanceOf(Failure.QuorumNotMet.class);
         assertThat(((Failure.QuorumNotMet) written).required()).isEqualTo(2);
+    }
+
+    @Test
+    void aChangeOfTheRingLeavesTheNewestValues() {
+        Version version = put("n1", Condition.Always.ALWAYS, "before");
+        troupe.join("n5");
+        troupe.start("n5");
+        StrongTroupe.register(troupe, "n5");
+        troupe.pass(1_000);
+        for (int step = 0; step < 3; step++) {
+            for (String node : NODES) {
+                assertThat(done(node, null))
+                        .as("%s at step %d", node, step)
+                        .isInstanceOf(Found.class);
+                version = put(node, new Condition.Unchanged(version), node + " at " + step);
+            }
+            if (step < 2) {
+                troupe.advance();
+                troupe.pass(1_000);
+            }
+        }
+        for (String node : List.of("n1", "n2", "n3", "n4", "n5")) {
+            assertThat(done(node, null)).isEqualTo(new Found(version, text("n4 at 2")));
+        }
     }
 }

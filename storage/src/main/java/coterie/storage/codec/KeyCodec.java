@@ -28,7 +28,8 @@ public final class KeyCodec {
 
     /** The key of a record in a table. */
     public static byte[] recordKey(PartitionId partition, Key key) {
-        Output out = new Output(MAX_BYTES);
+        int length = Short.BYTES + Long.BYTES + key.bucket().length() + 1 + key.bytes().length;
+        Output out = new Output(length);
         encodeRecordKey(out, partition, key);
         return out.toBytes();
     }

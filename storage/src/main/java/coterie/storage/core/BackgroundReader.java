@@ -1,6 +1,7 @@
 package coterie.storage.core;
 
 import coterie.ring.Key;
+import coterie.storage.CellListing;
 import coterie.storage.CellScan;
 import coterie.storage.Held;
 import coterie.storage.HintScan;
@@ -70,7 +71,7 @@ final class BackgroundReader {
         read(listener, () -> beside(rows -> CellRows.scan(rows, scan)));
     }
 
-    void listCells(Listing listing, Consumer<Listing.@Nullable Page> listener) {
+    void listCells(CellListing listing, Consumer<CellListing.@Nullable Page> listener) {
         read(listener, () -> beside(rows -> CellRows.list(rows, listing)));
     }
 

@@ -4,6 +4,7 @@ import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
 import coterie.storage.CellListener;
+import coterie.storage.CellListing;
 import coterie.storage.CellReader;
 import coterie.storage.CellScan;
 import coterie.storage.CellUpdate;
@@ -243,7 +244,7 @@ public final class Engine implements StorageEngine {
     }
 
     @Override
-    public void listCells(Listing listing, Consumer<Listing.@Nullable Page> listener) {
+    public void listCells(CellListing listing, Consumer<CellListing.@Nullable Page> listener) {
         reader.listCells(listing, listener);
     }
 

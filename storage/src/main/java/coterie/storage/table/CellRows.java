@@ -3,13 +3,16 @@ package coterie.storage.table;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.storage.Cell;
+import coterie.storage.CellListing;
 import coterie.storage.CellScan;
 import coterie.storage.Listing;
 import coterie.storage.codec.CellCodec;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.MalformedException;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -69,29 +72,44 @@ public final class CellRows {
         return new CellScan.Page(entries, atEnd[0] ? null : entries.getLast().key());
     }
 
-    /** A step through the keys of a bucket whose cells are listed. */
-    public static Listing.Page list(Rows rows, Listing listing) {
+    /** A step through the cells of a bucket that are listed. */
+    public static CellListing.Page list(Rows rows, CellListing listing) {
+        Listing keys = listing.keys();
+        Deque<Key> listed = keys(rows, keys);
+        List<CellScan.Entry> entries = new ArrayList<>();
+        long bytes = 0;
+        while (!listed.isEmpty()
+                && entries.size() < keys.limit()
+                && (bytes < listing.maxBytes() || entries.isEmpty())) {
+            Key key = listed.remove();
+            Cell cell = get(rows, keys.partition(), key);
+            entries.add(new CellScan.Entry(key, cell));
+            bytes += key.bytes().length + cell.sizeBytes();
+        }
+        return new CellListing.Page(
+                own(rows, keys.partition()),
+                entries,
+                listed.isEmpty() ? null : entries.getLast().key());
+    }
+
+    /** The next keys, one more than are wanted if there are so many. */
+    private static Deque<Key> keys(Rows rows, Listing listing) {
         byte[] prefix = RowKeys.listing(listing.partition(), listing.bucket(), listing.prefix());
         byte[] after = listing.after();
         int keyAt = prefix.length - listing.prefix().length;
-        List<byte[]> keys = new ArrayList<>();
-        boolean[] atEnd = {true};
+        Deque<Key> keys = new ArrayDeque<>();
         rows.walk(
                 Table.CELL_LISTING,
                 prefix,
                 after == null
                         ? null
                         : RowKeys.listing(listing.partition(), listing.bucket(), after),
-                (key, _) -> {
-                    if (keys.size() >= listing.limit()) {
-                        atEnd[0] = false;
-                        return false;
-                    }
-                    byte[] listed = new byte[key.remaining() - keyAt];
-                    key.get(key.position() + keyAt, listed);
-                    keys.add(listed);
-                    return true;
+                (row, _) -> {
+                    byte[] key = new byte[row.remaining() - keyAt];
+                    row.get(row.position() + keyAt, key);
+                    keys.add(Key.of(listing.bucket(), key));
+                    return keys.size() <= listing.limit();
                 });
-        return new Listing.Page(keys, atEnd[0] ? null : keys.getLast());
+        return keys;
     }
 }

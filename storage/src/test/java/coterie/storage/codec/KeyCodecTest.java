@@ -25,7 +25,8 @@ class KeyCodecTest {
 
     private static final Gen<Key> KEYS =
             random -> {
-                String bucket = Gen.texts("ab.-_Z9", 1, 3).from(random.split());
+                String own = random.nextInt(4) == 0 ? "~" : "";
+                String bucket = own + Gen.texts("ab.-_Z9", 1, 3).from(random.split());
                 byte[] bytes = Gen.bytes(1, 4).from(random.split());
                 for (int i = 0; i < bytes.length; i++) {
                     bytes[i] = random.nextInt(3) == 0 ? 0 : bytes[i];

@@ -1,0 +1,131 @@
+package coterie.cli;
+
+import coterie.replication.vertx.ElapsedTime;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/** A command that runs only as long as a lock is held. */
+final class GuardedCommand {
+
+    /** A pause does not count the time that a machine sleeps, so that none may be long. */
+    private static final long LONGEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private final Process process;
+    private final HeldLock lock;
+    private final Set<ProcessHandle> terminated = new LinkedHashSet<>();
+    private final CountDownLatch ended = new CountDownLatch(1);
+    private volatile String trouble = "no renewal has succeeded in time";
+    private volatile boolean isToEnd;
+
+    GuardedCommand(Process process, HeldLock lock) {
+        this.process = process;
+        this.lock = lock;
+    }
+
+    /**
+     * Renews the lock until the command has ended, ends it where that fails, and gives the lock
+     * back. A signal that ends this process ends the command first.
+     *
+     * @return the command's exit status
+     */
+    int await() throws InterruptedException {
+        Thread ending = new Thread(this::endWithProcess, "stop");
+        Runtime.getRuntime().addShutdownHook(ending);
+        try {
+            watch();
+            return process.waitFor();
+        } finally {
+            release();
+            ended.countDown();
+            try {
+                Runtime.getRuntime().removeShutdownHook(ending);
+            } catch (IllegalStateException e) {
+                // The process is ending already, and the hook ends it with the command's status.
+            }
+        }
+    }
+
+    private void endWithProcess() {
+        isToEnd = true;
+        try {
+            ended.await();
+            Runtime.getRuntime().halt(process.exitValue());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void watch() throws InterruptedException {
+        long renewedNanos = ElapsedTime.nanos() - lock.ttlNanos();
+        long pauseNanos = Math.min(lock.ttlNanos() / 50, LONGEST_PAUSE_NANOS);
+        while (isRunning()) {
+            LockDuty duty = lock.duty();
+            if (duty == LockDuty.KILL) {
+                terminate(true);
+                kill();
+                return;
+            }
+            if (duty == LockDuty.TERMINATE || isToEnd) {
+                terminate(duty == LockDuty.TERMINATE);
+            }
+            // A renewal that gets no answer does not keep the next from being tried.
+            boolean isDue = ElapsedTime.nanos() - renewedNanos >= lock.ttlNanos() / 6;
+            if (duty != LockDuty.NOTHING && isDue && process.isAlive()) {
+                renewedNanos = ElapsedTime.nanos();
+                Thread.ofVirtual().start(this::renew);
+            }
+            if (process.waitFor(pauseNanos, TimeUnit.NANOSECONDS) && isRunning()) {
+                TimeUnit.NANOSECONDS.sleep(pauseNanos);
+            }
+        }
+    }
+
+    /** A shell that is told to end may be gone before what it has started. */
+    private boolean isRunning() {
+        return process.isAlive() || terminated.stream().anyMatch(ProcessHandle::isAlive);
+    }
+
+    private void renew() {
+        try {
+            if (!lock.renew()) {
+                trouble = "it is no longer held";
+            }
+        } catch (ProblemException | UnreachableException e) {
+            trouble = String.valueOf(e.getMessage());
+        }
+    }
+
+    private void terminate(boolean isLost) {
+        if (terminated.isEmpty()) {
+            if (isLost) {
+                System.err.println("lost: the lock is lost, and the command ended: " + trouble);
+            }
+            handles().forEach(terminated::add);
+            terminated.forEach(ProcessHandle::destroy);
+        }
+    }
+
+    private void kill() {
+        handles().forEach(terminated::add);
+        terminated.forEach(ProcessHandle::destroyForcibly);
+    }
+
+    private Stream<ProcessHandle> handles() {
+        return Stream.concat(Stream.of(process.toHandle()), process.descendants());
+    }
+
+    private void release() {
+        LockDuty duty = lock.duty();
+        if (duty == LockDuty.TERMINATE || duty == LockDuty.KILL) {
+            return; // it is lost, or the node is silent and would keep this process waiting
+        }
+        try {
+            lock.release();
+        } catch (ProblemException | UnreachableException e) {
+            System.err.println("coterie: the lock is left to run out: " + e.getMessage());
+        }
+    }
+}

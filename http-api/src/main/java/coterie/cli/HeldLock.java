@@ -1,0 +1,122 @@
+package coterie.cli;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import coterie.config.Quantities;
+import coterie.replication.lock.LockRequest.Take;
+import coterie.replication.vertx.ElapsedTime;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Map;
+
+/**
+ * A lock that this process holds. Its time counts from when the last successful request was sent,
+ * since others count from when that took effect. Safe from any thread.
+ */
+final class HeldLock {
+
+    private static final int CONFLICT = 409;
+
+    /** What a request to the lock gave, and when it was sent. */
+    private record Grant(long token, long ttlNanos, long sentNanos) {}
+
+    private final ApiClient client;
+    private final String path;
+    private volatile Grant last;
+    private volatile boolean isLost;
+
+    private HeldLock(ApiClient client, String path, Grant first) {
+        this.client = client;
+        this.path = path;
+        this.last = first;
+    }
+
+    /**
+     * Takes a lock, and waits for it if need be.
+     *
+     * @throws ProblemException where it cannot be had
+     */
+    static HeldLock take(
+            ApiClient client, String name, String owner, String ttl, Duration patience) {
+        String path = "/v1/locks/" + KeyParameters.encoded(name);
+        long end = ElapsedTime.nanos() + patience.toNanos();
+        while (true) {
+            long left = Math.clamp(end - ElapsedTime.nanos(), 0, Take.MAX_PATIENCE.toNanos());
+            String wait = Duration.ofNanos(left).toMillis() + "ms";
+            long sent = ElapsedTime.nanos();
+            ApiClient.Answer answer =
+                    send(client, "POST", path, Map.of("owner", owner, "ttl", ttl, "wait", wait));
+            if (answer.status() == CONFLICT && end - ElapsedTime.nanos() > 0) {
+                continue;
+            }
+            HeldLock lock = new HeldLock(client, path, grant(answer.successful(), sent));
+            // A wait has used up some of the lock's time, or all of it.
+            if (lock.duty() == LockDuty.NOTHING || lock.renew()) {
+                return lock;
+            }
+        }
+    }
+
+    private static ApiClient.Answer send(
+            ApiClient client, String method, String path, Map<String, ?> document) {
+        byte[] body =
+                JsonMapper.builder()
+                        .build()
+                        .valueToTree(document)
+                        .toString()
+                        .getBytes(StandardCharsets.UTF_8);
+        return client.request(method, path, Map.of("Content-Type", "application/json"), body);
+    }
+
+    private static Grant grant(ApiClient.Answer answer, long sentNanos) {
+        JsonNode document = KeyPages.parse(answer.body());
+        return new Grant(
+                document.path("token").asLong(),
+                Quantities.time(document.path("ttl").asText()).toNanos(),
+                sentNanos);
+    }
+
+    long token() {
+        return last.token();
+    }
+
+    long ttlNanos() {
+        return last.ttlNanos();
+    }
+
+    LockDuty duty() {
+        Grant grant = last;
+        return LockDuty.of(ElapsedTime.nanos() - grant.sentNanos(), grant.ttlNanos(), isLost);
+    }
+
+    /**
+     * Lets the lock's time begin anew. Returns false where it is lost.
+     *
+     * @throws ProblemException or {@link UnreachableException} where nobody can tell
+     */
+    boolean renew() {
+        long sent = ElapsedTime.nanos();
+        ApiClient.Answer answer = send(client, "PUT", path, Map.of("token", token()));
+        if (answer.status() == CONFLICT) {
+            isLost = true;
+            return false;
+        }
+        extend(grant(answer.successful(), sent));
+        return true;
+    }
+
+    private synchronized void extend(Grant grant) {
+        if (grant.sentNanos() - last.sentNanos() > 0) {
+            last = grant;
+        }
+    }
+
+    /** Gives the lock back, unless it is lost. */
+    void release() {
+        ApiClient.Answer answer =
+                client.request("DELETE", path + "?token=" + token(), Map.of(), null);
+        if (answer.status() != CONFLICT) {
+            answer.successful();
+        }
+    }
+}

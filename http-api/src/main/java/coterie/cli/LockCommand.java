@@ -1,0 +1,116 @@
+package coterie.cli;
+
+import coterie.config.Quantities;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Hidden as long as no server has strong keys. */
+@Command(
+        name = "lock",
+        hidden = true,
+        description = {
+            "Runs a command while it holds a lock, and ends with the command's exit status.",
+            "The command finds the lock's token in COTERIE_FENCE. It is ended when the lock is lost: "
+                    + "by SIGTERM, and by SIGKILL before another can have the lock."
+        },
+        footer = "coterie lock backup --ttl 30s --wait 5m -- ./backup.sh --all",
+        mixinStandardHelpOptions = true)
+final class LockCommand implements Subcommand {
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec command;
+
+    @Mixin private final ClientOptions client = new ClientOptions();
+
+    @Option(
+            names = "--ttl",
+            paramLabel = "TIME",
+            description =
+                    "how long others wait for a holder that is silent: 1s to 1h (default: 10s)")
+    private String ttl = "10s";
+
+    @Option(
+            names = "--wait",
+            paramLabel = "TIME",
+            description = "how long to wait for a lock that is held (default: not at all)")
+    private String patience = "0s";
+
+    @Option(
+            names = "--owner",
+            paramLabel = "TEXT",
+            description =
+                    "what others are told of who holds the lock (default: user, host and process)")
+    private @Nullable String owner;
+
+    @Parameters(
+            index = "0",
+            paramLabel = "NAME",
+            description = "the lock: 1 to 64 of A-Z, a-z, 0-9, '.', '_' and '-'")
+    private String name = "";
+
+    @Parameters(
+            index = "1..*",
+            arity = "1..*",
+            paramLabel = "COMMAND",
+            description = "what to run, with its arguments; write -- before it")
+    private List<String> guarded = List.of();
+
+    @Override
+    public Integer call() throws InterruptedException {
+        time("--ttl", ttl);
+        HeldLock lock =
+                HeldLock.take(
+                        client.client(),
+                        name,
+                        owner == null ? process() : owner,
+                        ttl,
+                        time("--wait", patience));
+        ProcessBuilder builder = new ProcessBuilder(guarded).inheritIO();
+        builder.environment().put("COTERIE_FENCE", name + "=" + lock.token());
+        Process process;
+        try {
+            process = builder.start();
+        } catch (IOException e) {
+            lock.release();
+            throw wrong(String.valueOf(e.getMessage()), e);
+        }
+        return new GuardedCommand(process, lock).await();
+    }
+
+    private Duration time(String option, String text) {
+        try {
+            return Quantities.time(text);
+        } catch (IllegalArgumentException e) {
+            throw wrong(option + " '" + text + "' " + e.getMessage(), e);
+        }
+    }
+
+    private ParameterException wrong(String message, Exception cause) {
+        return new ParameterException(command.commandLine(), message, cause);
+    }
+
+    private static String process() {
+        String host;
+        try {
+            host = "@" + Files.readString(Path.of("/etc/hostname")).strip();
+        } catch (IOException e) {
+            host = ""; // not every system has the file
+        }
+        return System.getProperty("user.name")
+                + host
+                + ", process "
+                + ProcessHandle.current().pid();
+    }
+}

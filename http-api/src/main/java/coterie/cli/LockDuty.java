@@ -1,0 +1,30 @@
+package coterie.cli;
+
+/**
+ * What whoever runs a command under a lock has to do, in the order in which it becomes due while no
+ * renewal succeeds.
+ */
+enum LockDuty {
+    NOTHING,
+    RENEW,
+    /** Ask the command to end, as long as there is time for it to do so. */
+    TERMINATE,
+    /** End it at once, before another can have the lock. */
+    KILL;
+
+    /**
+     * What is due.
+     *
+     * @param ageNanos how long ago the last request was sent that gave or renewed the lock
+     * @param isLost whether the cluster has said that the lock is no longer held
+     */
+    static LockDuty of(long ageNanos, long ttlNanos, boolean isLost) {
+        if (ageNanos >= ttlNanos / 10 * 9) {
+            return KILL;
+        }
+        if (isLost || ageNanos >= ttlNanos / 3 * 2) {
+            return TERMINATE;
+        }
+        return ageNanos >= ttlNanos / 3 ? RENEW : NOTHING;
+    }
+}

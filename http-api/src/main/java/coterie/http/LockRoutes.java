@@ -1,0 +1,159 @@
+package coterie.http;
+
+import coterie.replication.lock.LockName;
+import coterie.replication.lock.LockOutcome;
+import coterie.replication.lock.LockRequest;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** {@code /v1/locks/{id}}: locks that run out unless they are renewed. */
+final class LockRoutes {
+
+    /** The most bytes of a body. */
+    static final int MAX_BODY_BYTES = 4_096;
+
+    private static final String PREFIX = "/v1/locks/";
+
+    /** No request may take longer, however long it waits for the lock. */
+    private static final long MAX_NANOS =
+            TimeUnit.MILLISECONDS.toNanos(RequestHeaders.MAX_TIMEOUT_MS);
+
+    private final LockLoop locks;
+    private final RequestMeter meter;
+    private final AdmissionControl admission;
+    private final BodyBudget budget;
+    private final Gate gate;
+
+    LockRoutes(
+            LockLoop locks,
+            RequestMeter meter,
+            AdmissionControl admission,
+            BodyBudget budget,
+            Gate gate) {
+        this.locks = locks;
+        this.meter = meter;
+        this.admission = admission;
+        this.budget = budget;
+        this.gate = gate;
+    }
+
+    void take(Exchange exchange, RequestTarget target) {
+        LockName name = name(exchange, target);
+        target.parameters(Set.of());
+        BodyReader.read(
+                exchange,
+                MAX_BODY_BYTES,
+                budget,
+                body -> {
+                    LockRequest.Take take = LockBody.take(name, body);
+                    ask(exchange, take, MAX_NANOS - take.patience().toNanos());
+                });
+    }
+
+    void renew(Exchange exchange, RequestTarget target) {
+        LockName name = name(exchange, target);
+        target.parameters(Set.of());
+        BodyReader.read(
+                exchange,
+                MAX_BODY_BYTES,
+                budget,
+                body ->
+                        ask(
+                                exchange,
+                                new LockRequest.Renew(name, LockBody.token(body)),
+                                MAX_NANOS));
+    }
+
+    void release(Exchange exchange, RequestTarget target) {
+        LockName name = name(exchange, target);
+        byte[] token = target.parameters(Set.of("token")).getOrDefault("token", new byte[0]);
+        String text = new String(token, StandardCharsets.UTF_8);
+        ask(exchange, new LockRequest.Release(name, LockBody.token(text)), MAX_NANOS);
+    }
+
+    private static LockName name(Exchange exchange, RequestTarget target) {
+        StrongHeaders.refuseOthers(exchange.headers());
+        String path = target.path();
+        byte[] name = PercentText.decodeTarget(path, PREFIX.length(), path.length(), "the lock");
+        try {
+            return new LockName(new String(name, StandardCharsets.UTF_8));
+        } catch (IllegalArgumentException e) {
+            throw RequestRefused.badRequest(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private void ask(Exchange exchange, LockRequest request, long mostNanos) {
+        long timeoutNanos = Math.min(RequestHeaders.timeoutNanos(exchange.headers()), mostNanos);
+        AtomicBoolean hasGone = new AtomicBoolean();
+        exchange.request().response().closeHandler(_ -> hasGone.set(true));
+        admission.enter(
+                exchange,
+                timeoutNanos,
+                null,
+                leftNanos ->
+                        locks.request(
+                                request,
+                                leftNanos,
+                                () -> !hasGone.get() && gate.isOpen(),
+                                outcome ->
+                                        exchange.onLoop(() -> answer(exchange, request, outcome))));
+    }
+
+    private void answer(Exchange exchange, LockRequest request, LockOutcome outcome) {
+        if (exchange.isOver()) {
+            giveBack(request, outcome);
+            exchange.abandon();
+            return;
+        }
+        String lock = "lock '" + request.name() + "'";
+        switch (outcome) {
+            case LockOutcome.Held held -> {
+                Map<String, Object> document = new LinkedHashMap<>();
+                document.put("token", held.token());
+                document.put("ttl", LockBody.text(held.ttl()));
+                exchange.json(200, document);
+            }
+            case LockOutcome.Released _ -> exchange.end(204);
+            case LockOutcome.Locked locked ->
+                    exchange.problem(
+                            Problem.of(
+                                            ProblemCode.LOCKED,
+                                            lock + " is held by '" + locked.owner() + "'")
+                                    .with("owner", locked.owner()));
+            case LockOutcome.Lost _ ->
+                    exchange.problem(
+                            Problem.of(
+                                    ProblemCode.LOST,
+                                    "the token no longer holds " + lock + ", and nobody does"));
+            case LockOutcome.UnknownToken unknown ->
+                    exchange.problem(Problem.badRequest(unknownToken(lock, unknown)));
+            case LockOutcome.Abandoned _ ->
+                    exchange.problem(Problem.notReady("the node stops, and waits for no lock"));
+            case LockOutcome.Failed failed -> {
+                meter.writeFailed(failed.failure());
+                exchange.problem(Failures.problem(failed.failure(), true));
+            }
+        }
+    }
+
+    /** Whoever asked for the lock has gone: it would be held for nobody until it runs out. */
+    private void giveBack(LockRequest request, LockOutcome outcome) {
+        if (request instanceof LockRequest.Take && outcome instanceof LockOutcome.Held held) {
+            LockRequest release = new LockRequest.Release(request.name(), held.token());
+            locks.request(release, MAX_NANOS, () -> true, _ -> {});
+        }
+    }
+
+    private static String unknownToken(String lock, LockOutcome.UnknownToken unknown) {
+        return "token is "
+                + unknown.token()
+                + ", but "
+                + (unknown.newest() == 0
+                        ? "nobody has ever taken " + lock
+                        : "the newest of " + lock + " is " + unknown.newest());
+    }
+}

@@ -1,0 +1,54 @@
+package coterie.replication.cluster;
+
+import coterie.replication.agreed.AgreedState;
+import coterie.replication.message.TransferStatus;
+import coterie.ring.Epoch;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.ring.Ring;
+import coterie.ring.Undertaking;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Whether a change of the ring may go on as far as strong keys are concerned: a majority of each
+ * list to come must know all that was chosen by the list before, or a majority of the new list
+ * could miss the newest value.
+ */
+final class StrongLists {
+
+    /** So many primaries has each strong key. */
+    static final int COPIES = 3;
+
+    private StrongLists() {}
+
+    /**
+     * @param transfers how far the members are, as each has told last
+     */
+    static boolean areLearned(AgreedState agreed, Map<NodeId, TransferStatus> transfers) {
+        Undertaking change = agreed.membership().undertaking();
+        if (change == null || change.isCancelled()) {
+            return true;
+        }
+        Ring present = agreed.membership().ring();
+        Predicate<NodeId> takesPart = member -> agreed.disks().containsKey(member);
+        Predicate<NodeId> hasLearned =
+                takesPart.and(member -> isDone(transfers.get(member), agreed.membership().epoch()));
+        return present.partitioner().all().stream()
+                .allMatch(partition ->
+                        !isMajority(present, partition, takesPart)
+                                || isMajority(change.next(), partition, hasLearned));
+    }
+
+    /** Where it is none that takes part by the present ring, nothing was ever chosen. */
+    private static boolean isMajority(Ring ring, PartitionId partition, Predicate<NodeId> which) {
+        List<NodeId> list = ring.preferenceList(partition, COPIES).primaries();
+        return list.stream().filter(which).count() > list.size() / 2;
+    }
+
+    private static boolean isDone(@Nullable TransferStatus told, Epoch epoch) {
+        return told != null && told.epoch().equals(epoch) && told.fetchesLeft() == 0;
+    }
+}

@@ -1,0 +1,44 @@
+package coterie.replication.lock;
+
+import coterie.replication.api.Failure;
+import java.time.Duration;
+
+/** How a request to a lock ended. */
+public sealed interface LockOutcome {
+
+    /**
+     * The token holds the lock. Its time counts from when the request was sent, since others may
+     * have begun to count before the answer arrived.
+     *
+     * @param token higher than that of any earlier holder
+     */
+    record Held(long token, Duration ttl) implements LockOutcome {}
+
+    /** The token no longer holds the lock, and nobody else has taken it since. */
+    enum Released implements LockOutcome {
+        RELEASED
+    }
+
+    /** Another holds the lock. */
+    record Locked(String owner) implements LockOutcome {}
+
+    /** The token that was named held the lock once, and nobody does now. */
+    enum Lost implements LockOutcome {
+        LOST
+    }
+
+    /**
+     * The token that was named has never been given.
+     *
+     * @param newest the last one that was, or 0 where nobody ever took the lock
+     */
+    record UnknownToken(long token, long newest) implements LockOutcome {}
+
+    /** It waited for the lock, until nobody was there to take it. */
+    enum Abandoned implements LockOutcome {
+        ABANDONED
+    }
+
+    /** The lock could not be read or changed. */
+    record Failed(Failure failure) implements LockOutcome {}
+}

@@ -1,0 +1,39 @@
+package coterie.replication.lock;
+
+import java.time.Duration;
+
+/** What may be asked of a lock. */
+public sealed interface LockRequest {
+
+    /** The lock that it is about. */
+    LockName name();
+
+    /**
+     * Takes the lock if nobody holds it.
+     *
+     * @param owner tells others who holds it, and decides nothing
+     * @param ttl after which others may take the lock, unless it is renewed
+     * @param patience how long to wait for a lock that is held
+     */
+    record Take(LockName name, String owner, Duration ttl, Duration patience)
+            implements LockRequest {
+
+        /** The most characters of an owner. */
+        public static final int MAX_OWNER_LENGTH = 200;
+
+        /** The shortest time for which a lock can be had. */
+        public static final Duration LEAST_TTL = Duration.ofSeconds(1);
+
+        /** The longest time for which a lock can be had. */
+        public static final Duration MAX_TTL = Duration.ofHours(1);
+
+        /** The longest wait; whoever wants to wait longer asks again. */
+        public static final Duration MAX_PATIENCE = Duration.ofSeconds(50);
+    }
+
+    /** Lets the whole time of a lock begin anew. */
+    record Renew(LockName name, long token) implements LockRequest {}
+
+    /** Gives a lock back before its time is over. */
+    record Release(LockName name, long token) implements LockRequest {}
+}

@@ -1,0 +1,50 @@
+package coterie.replication.lock;
+
+import coterie.storage.codec.Input;
+import coterie.storage.codec.MalformedException;
+import coterie.storage.codec.Output;
+import coterie.storage.version.Content;
+import java.time.Duration;
+
+/**
+ * What a lock's key holds. It is never deleted, so that tokens go on from the last one.
+ *
+ * @param token of whoever took the lock last
+ * @param isHeld false once that one has released it
+ * @param attempt the request that wrote this, by a random number: by it a request whose outcome is
+ *     unknown finds out that it succeeded
+ */
+record LockState(long token, boolean isHeld, String owner, Duration ttl, long attempt) {
+
+    private static final String CONTENT_TYPE = "application/octet-stream";
+    private static final int FORMAT = 1;
+
+    /** The same lock as another request leaves it. */
+    LockState by(long next, boolean staysHeld) {
+        return new LockState(token, staysHeld, owner, ttl, next);
+    }
+
+    Content encode() {
+        Output out = new Output();
+        out.u8(FORMAT);
+        out.u8(isHeld ? 1 : 0);
+        out.varint(token);
+        out.varint(ttl.toMillis());
+        out.u64(attempt);
+        out.text(owner);
+        return new Content(CONTENT_TYPE, out.toBytes());
+    }
+
+    static LockState decode(Content content) throws MalformedException {
+        Input in = new Input(content.bytes());
+        int format = in.u8();
+        if (format != FORMAT) {
+            throw new MalformedException("a lock in format " + format + ", not " + FORMAT);
+        }
+        boolean isHeld = in.u8() != 0;
+        long token = in.varint();
+        Duration ttl = Duration.ofMillis(in.varint());
+        long attempt = in.u64();
+        return new LockState(token, isHeld, in.text(), ttl, attempt);
+    }
+}

@@ -1,0 +1,225 @@
+package coterie.replication.lock;
+
+import coterie.replication.api.Failure;
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
+import coterie.replication.register.Condition;
+import coterie.replication.register.Version;
+import coterie.storage.codec.MalformedException;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Carries out requests to locks. Used on the thread of its port alone.
+ *
+ * <p>No clock is shared. The holder counts its time from when it sent the request that gave it, and
+ * others from when they saw what that request wrote, which is later. They wait 3 % longer, since
+ * two clocks of which each is wrong by 1 % are 1.01 / 0.99 = 1.0202 apart.
+ */
+public final class Locks {
+
+    /** So many requests may wait for locks at once. */
+    public static final int MAX_WAITING = 1_000;
+
+    private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long LONGEST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long LEAST_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+    private final LockPort port;
+    private final Sightings sightings = new Sightings();
+    private int waiting;
+
+    /** Locks that are kept in the strong keys behind the port. */
+    public Locks(LockPort port) {
+        this.port = port;
+    }
+
+    /**
+     * Carries out a request.
+     *
+     * @param timeoutNanos after which it fails, not counting how long it waits for the lock
+     * @param isWanted asked while it waits: whether there still is somebody to take the lock
+     */
+    public void request(
+            LockRequest request,
+            long timeoutNanos,
+            BooleanSupplier isWanted,
+            Consumer<LockOutcome> listener) {
+        new Operation(request, timeoutNanos, isWanted, listener).look();
+    }
+
+    /** For how long a lock must have been seen unchanged before others may take it. */
+    static long runsOutAfterNanos(Duration ttl) {
+        return ttl.toNanos() / 100 * 103;
+    }
+
+    /**
+     * A write that may yet take effect, as long as the lock is as the write was to find it.
+     *
+     * @param base the version that it was to replace, or null for none
+     */
+    private record Unsettled(@Nullable Version base, Failure failure) {}
+
+    private final class Operation {
+
+        private final Attempt attempt;
+        private final long timeoutNanos;
+        private final BooleanSupplier isWanted;
+        private final Consumer<LockOutcome> listener;
+        private final long startedNanos = port.nanos();
+        private final long waitNanos;
+        private long nextPauseNanos = FIRST_PAUSE_NANOS;
+        private boolean isWaiting;
+        private @Nullable Unsettled unsettled;
+
+        Operation(
+                LockRequest request,
+                long timeoutNanos,
+                BooleanSupplier isWanted,
+                Consumer<LockOutcome> listener) {
+            this.attempt = new Attempt(request, port.random().nextLong());
+            this.timeoutNanos = timeoutNanos;
+            this.isWanted = isWanted;
+            this.listener = listener;
+            this.waitNanos =
+                    request instanceof LockRequest.Take take ? take.patience().toNanos() : 0;
+        }
+
+        void look() {
+            ask(null, this::found);
+        }
+
+        private void ask(StrongRequest.@Nullable Change change, Consumer<StrongOutcome> answered) {
+            // Half of the time is left for finding out what has become of a write.
+            long half = Math.min(timeoutNanos, leftNanos() / 2);
+            port.strong(
+                    new StrongRequest(
+                            attempt.request().name().key(),
+                            change,
+                            null,
+                            Math.max(half, LEAST_TIMEOUT_NANOS)),
+                    answered);
+        }
+
+        private long leftNanos() {
+            return leftToWaitNanos() + timeoutNanos;
+        }
+
+        private long leftToWaitNanos() {
+            return startedNanos + waitNanos - port.nanos();
+        }
+
+        private void found(StrongOutcome outcome) {
+            switch (outcome) {
+                case StrongOutcome.Found found -> {
+                    try {
+                        go(found.version(), LockState.decode(found.content()));
+                    } catch (MalformedException e) {
+                        String reason = "a lock that this node cannot read: " + e.getMessage();
+                        end(new LockOutcome.Failed(new Failure.NotReady(reason)));
+                    }
+                }
+                case StrongOutcome.Absent _ -> go(null, null);
+                case Failure failure -> failed(failure);
+                case StrongOutcome.Changed _,
+                        StrongOutcome.ConditionFailed _,
+                        StrongOutcome.Fenced _ ->
+                        throw new IllegalStateException("a read ended in " + outcome);
+            }
+        }
+
+        /** Takes the next step from what the lock is now. */
+        private void go(@Nullable Version version, @Nullable LockState state) {
+            if (unsettled != null && !Objects.equals(unsettled.base(), version)) {
+                unsettled = null;
+            }
+            long toRunOutNanos = 0;
+            if (version != null && state != null && state.isHeld()) {
+                long now = port.nanos();
+                long seenNanos = now - sightings.seen(attempt.request().name(), version, now);
+                toRunOutNanos = runsOutAfterNanos(state.ttl()) - seenNanos;
+            }
+            switch (attempt.next(state, toRunOutNanos <= 0)) {
+                case Attempt.Step.Write write -> write(version, write.next());
+                case Attempt.Step.Answer(LockOutcome.Locked _) when leftToWaitNanos() > 0 ->
+                        await(toRunOutNanos);
+                case Attempt.Step.Answer answer -> end(answer.outcome());
+            }
+        }
+
+        private void write(@Nullable Version base, LockState next) {
+            Condition condition =
+                    base == null ? Condition.Absent.ABSENT : new Condition.Unchanged(base);
+            ask(
+                    new StrongRequest.Change(condition, next.encode()),
+                    outcome -> written(outcome, base, next));
+        }
+
+        private void written(StrongOutcome outcome, @Nullable Version base, LockState next) {
+            switch (outcome) {
+                case StrongOutcome.Changed changed -> go(changed.version(), next);
+                case StrongOutcome.ConditionFailed _ -> look();
+                case Failure failure -> {
+                    if (failure instanceof Failure.QuorumNotMet missed
+                            && missed.outcome() == Failure.Outcome.UNKNOWN) {
+                        unsettled = new Unsettled(base, failure);
+                    }
+                    failed(failure);
+                }
+                case StrongOutcome.Found _, StrongOutcome.Absent _, StrongOutcome.Fenced _ ->
+                        throw new IllegalStateException("a write ended in " + outcome);
+            }
+        }
+
+        /** Tries again where something hangs on it: a write's outcome, or a wait. */
+        private void failed(Failure failure) {
+            long pause = pauseNanos();
+            if ((unsettled == null && !isWaiting) || leftNanos() <= pause) {
+                end(new LockOutcome.Failed(unsettled == null ? failure : unsettled.failure()));
+            } else {
+                port.after(pause, this::goOn);
+            }
+        }
+
+        private void await(long toRunOutNanos) {
+            if (!isWaiting) {
+                if (waiting == MAX_WAITING) {
+                    end(new LockOutcome.Failed(Failure.Overloaded.OVERLOADED));
+                    return;
+                }
+                waiting++;
+                isWaiting = true;
+            }
+            // Those that wait for the same lock see it run out at the same moment.
+            long untilFree = toRunOutNanos + port.random().nextLong(FIRST_PAUSE_NANOS);
+            long pause = Math.min(pauseNanos(), untilFree);
+            port.after(Math.min(pause, leftToWaitNanos()), this::goOn);
+        }
+
+        private void goOn() {
+            if (isWaiting && !isWanted.getAsBoolean()) {
+                end(LockOutcome.Abandoned.ABANDONED);
+            } else {
+                look();
+            }
+        }
+
+        /** Twice as long each time, and somewhere between half and the whole of that. */
+        private long pauseNanos() {
+            long most = nextPauseNanos;
+            nextPauseNanos = Math.min(2 * most, LONGEST_PAUSE_NANOS);
+            return most / 2 + port.random().nextLong(most / 2 + 1);
+        }
+
+        private void end(LockOutcome outcome) {
+            if (isWaiting) {
+                waiting--;
+            }
+            listener.accept(outcome);
+        }
+    }
+}

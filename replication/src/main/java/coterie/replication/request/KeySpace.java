@@ -1,0 +1,42 @@
+package coterie.replication.request;
+
+import coterie.replication.api.QuorumTerms;
+import coterie.replication.message.RegisterReply.Listed;
+import coterie.replication.message.Reply;
+import coterie.replication.message.Request;
+import coterie.ring.PartitionId;
+import coterie.ring.PreferenceList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keys that can be listed: who holds them, and how it is asked.
+ *
+ * @param <R> what a replica answers
+ */
+public interface KeySpace<R extends Reply> {
+
+    /** How many replicas by each list must have their say. */
+    QuorumTerms terms();
+
+    /** The preference lists by which a partition is listed now. */
+    List<PreferenceList> lists(PartitionId partition);
+
+    /** Asks a replica for its next keys. */
+    Request<R> question(Request.ListKeys keys);
+
+    /** What a replica's answer comes to, or null where it may not count. */
+    @Nullable Page page(R reply);
+
+    /** Whether one who refuses so may serve the same request in a moment. */
+    boolean mayPass(Reply.Reason refusal);
+
+    /**
+     * The next keys of a replica, in byte order.
+     *
+     * @param entries of which the one with the highest ballot says whether a key is present
+     * @param resumeAfter where the next page begins, or null at the end of the partition
+     */
+    @SuppressWarnings("ArrayRecordComponent") // an answer, compared by nobody
+    record Page(List<Listed.Entry> entries, byte @Nullable [] resumeAfter) {}
+}

@@ -1,0 +1,120 @@
+package coterie.replication.strong;
+
+import coterie.replication.api.Count;
+import coterie.replication.api.Quorum;
+import coterie.replication.api.QuorumTerms;
+import coterie.replication.message.RegisterReply.Listed;
+import coterie.replication.message.RegisterRequest;
+import coterie.replication.message.RegisterRequest.ListRegisters;
+import coterie.replication.message.Reply;
+import coterie.replication.message.Reply.Reason;
+import coterie.replication.message.Request;
+import coterie.replication.register.Ballot;
+import coterie.replication.register.PartitionState;
+import coterie.replication.register.PartitionState.Part;
+import coterie.replication.register.Register;
+import coterie.replication.register.Register.Knowledge;
+import coterie.replication.request.KeySpace;
+import coterie.replication.shard.ShardContext;
+import coterie.ring.PartitionId;
+import coterie.ring.PreferenceList;
+import coterie.storage.CellListing;
+import coterie.storage.CellScan;
+import coterie.storage.Listing;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Strong keys as a listing goes through them: it asks a majority of each list of primaries, and
+ * this node answers as one of them.
+ *
+ * <p>Deleted keys are told, too: a replica that has missed the delete still holds the value, and
+ * only the higher ballot of the tombstone says that it is gone.
+ */
+public record StrongListing(ShardContext shard) implements KeySpace<Listed> {
+
+    @Override
+    public QuorumTerms terms() {
+        return new QuorumTerms(StrongKeySpace.COPIES, Count.Word.QUORUM, Quorum.Kind.STRICT);
+    }
+
+    @Override
+    public List<PreferenceList> lists(PartitionId partition) {
+        return StrongKeySpace.lists(shard, partition);
+    }
+
+    @Override
+    public Request<Listed> question(Request.ListKeys keys) {
+        return new ListRegisters(keys);
+    }
+
+    @Override
+    public Page page(Listed reply) {
+        return new Page(reply.entries(), reply.hasMore() ? reply.entries().getLast().key() : null);
+    }
+
+    /** A replica that is on its way to the epoch, or has yet to learn, may soon be there. */
+    @Override
+    public boolean mayPass(Reason refusal) {
+        return switch (refusal) {
+            case OVERLOADED, NOT_READY, OTHER_EPOCH -> true;
+            case UNSUPPORTED, FULL, EXPIRED, STORAGE_FAILED, MISDIRECTED -> false;
+        };
+    }
+
+    /** Answers with {@link Listed}, or refuses. */
+    public void answer(ListRegisters request, Consumer<Reply> listener) {
+        Request.ListKeys keys = request.keys();
+        if (!shard.knowsItsAge()) {
+            listener.accept(refused(request, Reason.NOT_READY));
+        } else if (!request.epoch().equals(shard.epoch())) {
+            listener.accept(refused(request, Reason.OTHER_EPOCH));
+        } else {
+            Listing listing =
+                    new Listing(
+                            keys.partition(),
+                            keys.bucket(),
+                            keys.prefix(),
+                            keys.after(),
+                            Math.clamp(keys.limit(), 1, RegisterRequest.MAX_REGISTERS));
+            shard.engine()
+                    .listCells(
+                            new CellListing(listing, RegisterRequest.REGISTERS_BYTES),
+                            page -> listener.accept(reply(request, page)));
+        }
+    }
+
+    private Reply refused(ListRegisters request, Reason reason) {
+        return new Reply.Refused(request.id(), shard.epoch(), reason);
+    }
+
+    private Reply reply(ListRegisters request, CellListing.@Nullable Page page) {
+        if (page == null) {
+            return refused(request, Reason.OVERLOADED);
+        }
+        if (!request.epoch().equals(shard.epoch())) {
+            return refused(request, Reason.OTHER_EPOCH);
+        }
+        PartitionState partition = StrongReplica.partition(request.epoch().value(), page.own());
+        if (partition == null || (partition.part() == Part.MEMBER && !partition.whole())) {
+            return refused(request, Reason.NOT_READY);
+        }
+        List<Listed.Entry> entries = new ArrayList<>(page.entries().size());
+        for (CellScan.Entry entry : page.entries()) {
+            Register register = StrongPartitions.register(entry.cell());
+            if (register == null || register.knowledge() == Knowledge.DAMAGED) {
+                // Nobody can tell what was voted for here.
+                return refused(request, Reason.STORAGE_FAILED);
+            }
+            boolean isGone = register.since() != partition.since();
+            entries.add(
+                    new Listed.Entry(
+                            entry.key().bytes(),
+                            isGone ? Ballot.NONE : register.ballot(),
+                            !isGone && register.state().isPresent()));
+        }
+        return new Listed(request.id(), request.epoch(), entries, page.resumeAfter() != null);
+    }
+}

@@ -1,0 +1,156 @@
+package coterie.replication.lock;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.lock.LockWorld.Fate;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * Some contenders who take, renew, release and forget one lock through several nodes. Every clock
+ * is up to 1 % wrong, messages take up to seconds, and some writes end nobody knows how.
+ */
+final class Contention {
+
+    private static final LockName NAME = new LockName("contended");
+    private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
+    private static final long END = 300 * SECOND;
+    private static final List<Fate> FATES = List.of(Fate.values());
+    private static final double[] RATES = {.99, 1, 1.01};
+
+    private final SplittableRandom random;
+    private final LockWorld world;
+    private final List<Locks> nodes = new ArrayList<>();
+    private final List<Contender> contenders = new ArrayList<>();
+
+    Contention(long seed) {
+        this.random = new SplittableRandom(seed);
+        this.world = new LockWorld(random.split(), this::delay, this::fate);
+        for (int i = 0; i < 3; i++) {
+            nodes.add(new Locks(world.port(rate())));
+            contenders.add(new Contender("c" + i, rate()));
+        }
+    }
+
+    private double rate() {
+        return RATES[random.nextInt(RATES.length)];
+    }
+
+    private long delay() {
+        return random.nextInt(20) == 0 ? random.nextLong(6 * SECOND) : random.nextLong(SECOND / 50);
+    }
+
+    private Fate fate() {
+        return random.nextInt(10) == 0 ? FATES.get(random.nextInt(FATES.size())) : Fate.ANSWERED;
+    }
+
+    void run() {
+        contenders.forEach(contender -> world.after(random.nextLong(3 * SECOND), contender::take));
+        world.pass(END);
+        for (int i = 1; i < world.states.size(); i++) {
+            LockState before = world.states.get(i - 1);
+            LockState after = world.states.get(i);
+            assertThat(after.token())
+                    .as("%s, then %s", before, after)
+                    .isEqualTo(before.token() + (isSameHolder(before, after) ? 0 : 1));
+        }
+    }
+
+    /**
+     * Whoever takes a lock writes an attempt of its own, and so does a renewal, but in its name.
+     */
+    private static boolean isSameHolder(LockState before, LockState after) {
+        return before.isHeld()
+                && before.owner().equals(after.owner())
+                && before.token() == after.token();
+    }
+
+    int taken() {
+        return (int) world.states.stream().mapToLong(LockState::token).distinct().count();
+    }
+
+    /** How often the lock went from one holder to the next without a release. */
+    int takenOver() {
+        int count = 0;
+        for (int i = 1; i < world.states.size(); i++) {
+            LockState before = world.states.get(i - 1);
+            count += before.isHeld() && before.token() < world.states.get(i).token() ? 1 : 0;
+        }
+        return count;
+    }
+
+    private final class Contender {
+
+        private final String name;
+        private final double rate;
+        private long token;
+
+        /** By its own clock, when it no longer believes to hold the lock. */
+        private long untilNanos = Long.MIN_VALUE;
+
+        Contender(String name, double rate) {
+            this.name = name;
+            this.rate = rate;
+        }
+
+        private boolean believes() {
+            return world.clock(rate) < untilNanos;
+        }
+
+        private void ask(LockRequest request, Consumer<LockOutcome> answered) {
+            Locks node = nodes.get(random.nextInt(nodes.size()));
+            world.after(
+                    delay(),
+                    () ->
+                            node.request(
+                                    request,
+                                    5 * SECOND,
+                                    () -> true,
+                                    outcome ->
+                                            world.after(delay(), () -> answered.accept(outcome))));
+        }
+
+        void take() {
+            Duration ttl = Duration.ofSeconds(random.nextInt(2, 12));
+            Duration wait = Duration.ofSeconds(random.nextInt(3) * 10L);
+            long sent = world.clock(rate);
+            ask(new LockRequest.Take(NAME, name, ttl, wait), outcome -> heard(outcome, sent));
+        }
+
+        private void renew() {
+            long sent = world.clock(rate);
+            ask(new LockRequest.Renew(NAME, token), outcome -> heard(outcome, sent));
+        }
+
+        private void heard(LockOutcome outcome, long sentNanos) {
+            if (!(outcome instanceof LockOutcome.Held held)) {
+                world.after(random.nextLong(5 * SECOND), this::take);
+                return;
+            }
+            token = held.token();
+            untilNanos = Math.max(untilNanos, sentNanos + held.ttl().toNanos());
+            if (believes()) {
+                assertThat(contenders.stream().filter(Contender::believes).map(c -> c.name))
+                        .containsExactly(name);
+            }
+            long pause = random.nextLong(held.ttl().toNanos() * 2 / 3);
+            switch (random.nextInt(8)) {
+                case 0 -> world.after(pause + 9 * SECOND, this::renew);
+                case 1 -> world.after(pause + 20 * SECOND, this::take);
+                case 2, 3 -> world.after(pause, this::release);
+                default -> world.after(believes() ? pause : 0, this::renew);
+            }
+        }
+
+        private void release() {
+            untilNanos = Long.MIN_VALUE;
+            ask(
+                    new LockRequest.Release(NAME, token),
+                    _ -> world.after(random.nextLong(5 * SECOND), this::take));
+        }
+    }
+}

@@ -1,0 +1,173 @@
+package coterie.replication.lock;
+
+import coterie.replication.api.Failure;
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
+import coterie.replication.register.Condition;
+import coterie.replication.register.Version;
+import coterie.ring.Key;
+import coterie.storage.codec.MalformedException;
+import coterie.storage.version.Content;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/** Virtual time, and linearizable keys in memory whose answers may get lost. */
+final class LockWorld {
+
+    /** What becomes of a request to a key. */
+    enum Fate {
+        ANSWERED,
+        /** It takes effect, but nobody learns of it. */
+        ANSWER_LOST,
+        /** Nothing happens, but nobody can be sure of it. */
+        REQUEST_LOST,
+        /** It takes effect long after it was given up. */
+        LATE
+    }
+
+    static final Failure UNKNOWN =
+            new Failure.QuorumNotMet(2, 1, List.of(), Failure.Outcome.UNKNOWN);
+
+    private record Event(long atNanos, long number, Runnable task) {}
+
+    private final PriorityQueue<Event> events =
+            new PriorityQueue<>(
+                    Comparator.comparingLong(Event::atNanos).thenComparingLong(Event::number));
+    private final Map<Key, StrongOutcome.Found> values = new HashMap<>();
+    private final RandomGenerator random;
+    private final LongSupplier delayNanos;
+    private final Supplier<Fate> fates;
+    private long nowNanos;
+    private long numbers;
+
+    /** Every state that any lock has had. */
+    final List<LockState> states = new ArrayList<>();
+
+    /** When each request to a key was sent. */
+    final List<Long> asked = new ArrayList<>();
+
+    LockWorld(RandomGenerator random, LongSupplier delayNanos, Supplier<Fate> fates) {
+        this.random = random;
+        this.delayNanos = delayNanos;
+        this.fates = fates;
+    }
+
+    long nowNanos() {
+        return nowNanos;
+    }
+
+    void after(long nanos, Runnable task) {
+        events.add(new Event(nowNanos + nanos, numbers++, task));
+    }
+
+    /** Lets so much time pass. */
+    void pass(long nanos) {
+        long end = nowNanos + nanos;
+        while (!events.isEmpty() && events.peek().atNanos() <= end) {
+            Event event = events.remove();
+            nowNanos = event.atNanos();
+            event.task().run();
+        }
+        nowNanos = end;
+    }
+
+    /**
+     * A node's view of this world.
+     *
+     * @param rate how fast its clock goes
+     */
+    LockPort port(double rate) {
+        return new LockPort() {
+            @Override
+            public long nanos() {
+                return clock(rate);
+            }
+
+            @Override
+            public RandomGenerator random() {
+                return random;
+            }
+
+            @Override
+            public void after(long nanos, Runnable task) {
+                LockWorld.this.after((long) (nanos / rate), task);
+            }
+
+            @Override
+            public void strong(StrongRequest request, Consumer<StrongOutcome> listener) {
+                ask(request, listener);
+            }
+        };
+    }
+
+    long clock(double rate) {
+        return (long) (nowNanos * rate);
+    }
+
+    private void ask(StrongRequest request, Consumer<StrongOutcome> listener) {
+        asked.add(nowNanos);
+        Fate fate = fates.get();
+        Runnable givenUp = () -> listener.accept(UNKNOWN);
+        switch (fate) {
+            case ANSWERED ->
+                    after(
+                            delayNanos.getAsLong(),
+                            () -> {
+                                StrongOutcome outcome = apply(request);
+                                after(delayNanos.getAsLong(), () -> listener.accept(outcome));
+                            });
+            case ANSWER_LOST, LATE -> {
+                long late = fate == Fate.LATE ? TimeUnit.SECONDS.toNanos(random.nextInt(9)) : 0;
+                after(late + delayNanos.getAsLong(), () -> apply(request));
+                after(request.timeoutNanos(), givenUp);
+            }
+            case REQUEST_LOST -> after(request.timeoutNanos(), givenUp);
+        }
+    }
+
+    private StrongOutcome apply(StrongRequest request) {
+        StrongOutcome.Found present = values.get(request.key());
+        StrongRequest.Change change = request.change();
+        if (change == null) {
+            return present == null ? StrongOutcome.Absent.ABSENT : present;
+        }
+        Version version = present == null ? null : present.version();
+        if (!holds(change.condition(), version)) {
+            return new StrongOutcome.ConditionFailed(version);
+        }
+        Content content = change.content();
+        if (content == null) {
+            throw new AssertionError("a lock was deleted, and its tokens with it");
+        }
+        Version next = new Version(1, ++numbers);
+        values.put(request.key(), new StrongOutcome.Found(next, content));
+        states.add(state(content));
+        return new StrongOutcome.Changed(next);
+    }
+
+    private static boolean holds(Condition condition, @Nullable Version version) {
+        return switch (condition) {
+            case Condition.Always _ -> throw new AssertionError("a lock was changed unseen");
+            case Condition.Absent _ -> version == null;
+            case Condition.Unchanged unchanged -> unchanged.since().equals(version);
+        };
+    }
+
+    private static LockState state(Content content) {
+        try {
+            return LockState.decode(content);
+        } catch (MalformedException e) {
+            throw new AssertionError(e);
+        }
+    }
+}
