@@ -15,10 +15,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Hidden as long as no server has strong keys. */
 @Command(
         name = "lock",
-        hidden = true,
         description = {
             "Runs a command while it holds a lock, and ends with the command's exit status.",
             "The command finds the lock's token in COTERIE_FENCE. It is ended when the lock is lost: "

@@ -118,6 +118,7 @@ public final class Main implements Runnable {
                         new ReplaceCommand(),
                         new SetCommand(),
                         new CancelCommand(),
+                        new AcceptLossCommand(),
                         new RecoverCommand());
         clients.forEach(commands::addSubcommand);
         for (Subcommand subcommand : ServiceLoader.load(Subcommand.class)) {

@@ -16,6 +16,7 @@ final class ReplicationDebt {
     private final Table hints = new Table("HINTS FOR", "HELD BY", "HINTS", "BYTES", "OLDEST");
     private final Table repair =
             new Table("NODE", "UNVERIFIED PARTITIONS", "KEYS REPAIRED", "OLDEST VERIFIED AT");
+    private final StrongTable strong = new StrongTable();
     private boolean anyHint;
 
     /**
@@ -24,6 +25,7 @@ final class ReplicationDebt {
      * @param node its answer to {@code /v1/node}
      */
     void add(String id, JsonNode node) {
+        strong.add(id, node.path("strong"));
         for (JsonNode hint : node.path("hints")) {
             anyHint = true;
             hints.row(
@@ -74,6 +76,7 @@ final class ReplicationDebt {
         lines.addAll(anyHint ? hints.lines() : List.of("no hints"));
         lines.add("");
         lines.addAll(repair.lines());
+        lines.addAll(strong.lines());
         return lines;
     }
 }

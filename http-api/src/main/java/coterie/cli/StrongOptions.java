@@ -9,7 +9,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** The choice between ordinary keys and strong ones. Hidden as long as no server has the latter. */
+/** The choice between ordinary keys and strong ones. */
 final class StrongOptions {
 
     /** They choose a guarantee, and a strong key has one alone. */
@@ -22,7 +22,6 @@ final class StrongOptions {
 
     @Option(
             names = "--strong",
-            hidden = true,
             description = "use the strong keys, which have one linearizable value each")
     private boolean strong;
 
@@ -50,11 +49,10 @@ final class StrongOptions {
         @Option(
                 names = "--if-version",
                 paramLabel = "V",
-                hidden = true,
                 description = "only if this is the version of the value, as 'get --json' prints it")
         private @Nullable String version;
 
-        @Option(names = "--if-absent", hidden = true, description = "only if the key has no value")
+        @Option(names = "--if-absent", description = "only if the key has no value")
         private boolean absent;
 
         /** Adds the condition to the headers of a write. */

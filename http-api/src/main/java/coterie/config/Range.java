@@ -46,7 +46,7 @@ public record Range(long least, long most, String text) {
             case HINTS_MAX_BYTES -> sizes(1, Long.MAX_VALUE);
             case TOMBSTONES_MIN_AGE ->
                     new Range(SECOND.toMillis(), Long.MAX_VALUE, "above `hints.max-age`");
-            case CONSENSUS_VOTERS -> new Range(3, 7, "3, 5 or 7");
+            case CONSENSUS_VOTERS, STRONG_COPIES -> new Range(3, 7, "3, 5 or 7");
             case BACKGROUND_BUDGET ->
                     new Range(1, Long.MAX_VALUE, "`auto`, or at least `1B` a second");
         };

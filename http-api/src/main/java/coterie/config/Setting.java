@@ -118,6 +118,11 @@ public enum Setting {
             Topic.MEMBERSHIP,
             "5",
             "how many members vote on changes of the cluster: 3, 5 or 7, if there are so many"),
+    STRONG_COPIES(
+            "strong.copies",
+            Topic.MEMBERSHIP,
+            "3",
+            "copies of each strong key: 3, 5 or 7, fixed when the cluster is founded"),
     BACKGROUND_BUDGET(
             "background.budget",
             Topic.REPAIR,

@@ -14,6 +14,7 @@ import java.util.function.Function;
  * @param tombstonesMinAge before a tombstone may be collected, above {@link Hints#maxAge}
  * @param ringLease how long a silent member may serve strict requests
  * @param voters of the consensus: 3, 5 or 7
+ * @param strongCopies of each strong key, unless the cluster has agreed on a number
  * @param backgroundBytesPerSecond of repair and transfers, or empty for as much as does not disturb
  */
 public record Settings(
@@ -27,6 +28,7 @@ public record Settings(
         Duration tombstonesMinAge,
         Duration ringLease,
         int voters,
+        int strongCopies,
         OptionalLong backgroundBytesPerSecond) {
 
     /** When an acknowledged write is safe. */
@@ -87,10 +89,7 @@ public record Settings(
         if (Integer.bitCount(partitions) != 1) {
             throw outside(sources, Setting.PARTITIONS);
         }
-        int voters = number(sources, Setting.CONSENSUS_VOTERS);
-        if (voters % 2 == 0) {
-            throw outside(sources, Setting.CONSENSUS_VOTERS);
-        }
+
         return new Settings(
                 partitions,
                 storage(sources),
@@ -105,8 +104,17 @@ public record Settings(
                         time(sources, Setting.ANTI_ENTROPY_INTERVAL)),
                 tombstones,
                 time(sources, Setting.RING_LEASE),
-                voters,
+                odd(sources, Setting.CONSENSUS_VOTERS),
+                odd(sources, Setting.STRONG_COPIES),
                 budget(sources));
+    }
+
+    private static int odd(SettingSources sources, Setting setting) {
+        int number = number(sources, setting);
+        if (number % 2 == 0) {
+            throw outside(sources, setting);
+        }
+        return number;
     }
 
     private static Storage storage(SettingSources sources) {

@@ -32,7 +32,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Where requests come in, and the table of all paths.
@@ -81,14 +80,14 @@ public final class HttpApi {
      * What the routes need of the node.
      *
      * @param store where values are read and written
-     * @param strong the strong keys, or null where the node does not serve any
+     * @param strong the strong keys
      * @param maxValueBytes the most bytes of a value
      * @param maxBodyBytes how many bytes of bodies may be held at once
      * @param idleTimeout how long a connection may be silent; longer than any request may take
      */
     public record Parts(
             KeyValueStore store,
-            @Nullable StrongKeys strong,
+            StrongKeys strong,
             ClusterView cluster,
             ClusterChanges changes,
             ClusterId clusterId,
@@ -112,11 +111,7 @@ public final class HttpApi {
         ContentReader contents = new ContentReader(parts.maxValueBytes(), budget);
         this.keys = new KeyRoutes(parts.store(), parts.cluster(), meter, admission, contents);
         this.list = new ListRoute(parts.store(), parts.cluster());
-        StrongKeys strongKeys = parts.strong();
-        StrongRoutes strong =
-                strongKeys == null
-                        ? null
-                        : new StrongRoutes(strongKeys, list, meter, admission, contents);
+        StrongRoutes strong = new StrongRoutes(parts.strong(), list, meter, admission, contents);
         ChangeProgress progress = new ChangeProgress(parts.cluster(), System::nanoTime);
         progress.show(parts.registry());
         this.clusterRoutes =
@@ -133,14 +128,18 @@ public final class HttpApi {
         this.repairRoutes = new RepairRoutes(parts.cluster(), parts.repair(), parts.registry());
         repairRoutes.show(parts.registry());
         this.nodeRoutes =
-                new NodeRoutes(self, parts.status(), repairRoutes, gate, meter, parts.registry());
+                new NodeRoutes(
+                        self,
+                        parts.status(),
+                        repairRoutes,
+                        new StrongGauges(parts.cluster(), parts.strong()),
+                        gate,
+                        meter,
+                        parts.registry());
         this.vertx = vertx;
         this.idleTimeout = parts.idleTimeout();
         LockRoutes locks =
-                strongKeys == null
-                        ? null
-                        : new LockRoutes(
-                                new LockLoop(vertx, strongKeys), meter, admission, budget, gate);
+                new LockRoutes(new LockLoop(vertx, parts.strong()), meter, admission, budget, gate);
         this.router = router(vertx, strong, locks);
     }
 
@@ -186,7 +185,7 @@ public final class HttpApi {
         return meter.leaving();
     }
 
-    private Router router(Vertx vertx, @Nullable StrongRoutes strong, @Nullable LockRoutes locks) {
+    private Router router(Vertx vertx, StrongRoutes strong, LockRoutes locks) {
         Routes routes = new Routes(vertx, meter);
         // Patterns are tried in this order; values make up nearly all of the load.
         routes.at(
@@ -194,6 +193,7 @@ public final class HttpApi {
                 Served.reads(whileOpen(keys::get)),
                 Served.on(HttpMethod.PUT, whileOpen(keys::put)),
                 Served.on(HttpMethod.DELETE, whileOpen(keys::delete)));
+        strong(routes, strong);
         routes.at("/v1/kv/{bucket}", Served.reads(whileOpen(list::list)));
         routes.at(
                 "/v1/buckets/{bucket}",
@@ -216,6 +216,9 @@ public final class HttpApi {
                 Served.on(HttpMethod.POST, whileOpen(memberRoutes::replace)));
         routes.at(
                 "/v1/cluster/cancel", Served.on(HttpMethod.POST, whileOpen(memberRoutes::cancel)));
+        routes.at(
+                "/v1/cluster/accept-loss",
+                Served.on(HttpMethod.POST, whileOpen(memberRoutes::acceptLoss)));
         routes.at("/v1/node", Served.reads(bare(nodeRoutes::node)));
         routes.at(
                 "/v1/anti-entropy",
@@ -229,7 +232,6 @@ public final class HttpApi {
                 "/openapi.json",
                 Served.reads(bare(exchange -> exchange.end(200, OPENAPI_TYPE, openApi))));
         planned(routes);
-        strong(routes, strong);
         locks(routes, locks);
         return routes.router();
     }
@@ -240,36 +242,21 @@ public final class HttpApi {
         routes.at("/v1/snapshot", Served.later(HttpMethod.POST));
     }
 
-    private void locks(Routes routes, @Nullable LockRoutes locks) {
-        String lock = "/v1/locks/{id}";
-        if (locks == null) {
-            routes.at(lock, Served.later(HttpMethod.POST, HttpMethod.PUT, HttpMethod.DELETE));
-            return;
-        }
+    private void locks(Routes routes, LockRoutes locks) {
         routes.at(
-                lock,
+                "/v1/locks/{id}",
                 Served.on(HttpMethod.POST, whileOpen(locks::take)),
                 Served.on(HttpMethod.PUT, whileOpen(locks::renew)),
                 Served.on(HttpMethod.DELETE, whileOpen(locks::release)));
     }
 
-    private void strong(Routes routes, @Nullable StrongRoutes strong) {
-        String key = "/v1/strong/{bucket}/{key}";
-        String bucket = "/v1/strong/{bucket}";
-        if (strong == null) {
-            routes.at(
-                    key,
-                    Served.later(
-                            HttpMethod.GET, HttpMethod.HEAD, HttpMethod.PUT, HttpMethod.DELETE));
-            routes.at(bucket, Served.later(HttpMethod.GET, HttpMethod.HEAD));
-            return;
-        }
+    private void strong(Routes routes, StrongRoutes strong) {
         routes.at(
-                key,
+                "/v1/strong/{bucket}/{key}",
                 Served.reads(whileOpen(strong::get)),
                 Served.on(HttpMethod.PUT, whileOpen(strong::put)),
                 Served.on(HttpMethod.DELETE, whileOpen(strong::delete)));
-        routes.at(bucket, Served.reads(whileOpen(strong::list)));
+        routes.at("/v1/strong/{bucket}", Served.reads(whileOpen(strong::list)));
     }
 
     /** What is served, each route by the name of its path. */

@@ -188,11 +188,14 @@ final class KeyRoutes {
     }
 
     private static void refuseConditions(Exchange exchange) {
-        if (exchange.headers().contains(HttpHeaders.IF_MATCH)
-                || exchange.headers().contains(HttpHeaders.IF_NONE_MATCH)) {
-            throw new RequestRefused(
-                    Problem.notImplemented(
-                            "If-Match and If-None-Match on writes come with Coterie-Consistency: linearizable"));
+        boolean matches = exchange.headers().contains(HttpHeaders.IF_MATCH);
+        if (matches || exchange.headers().contains(HttpHeaders.IF_NONE_MATCH)) {
+            String name = matches ? "If-Match" : "If-None-Match";
+            throw RequestRefused.badRequest(
+                    name
+                            + " is '"
+                            + exchange.headers().get(name)
+                            + "', but only writes of strong keys, below /v1/strong, have a condition");
         }
     }
 }

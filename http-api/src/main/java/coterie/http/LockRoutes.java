@@ -130,7 +130,9 @@ final class LockRoutes {
                                     ProblemCode.LOST,
                                     "the token no longer holds " + lock + ", and nobody does"));
             case LockOutcome.UnknownToken unknown ->
-                    exchange.problem(Problem.badRequest(unknownToken(lock, unknown)));
+                    exchange.problem(
+                            unknownToken(
+                                    request.name().value(), unknown.token(), unknown.newest()));
             case LockOutcome.Abandoned _ ->
                     exchange.problem(Problem.notReady("the node stops, and waits for no lock"));
             case LockOutcome.Failed failed -> {
@@ -148,12 +150,13 @@ final class LockRoutes {
         }
     }
 
-    private static String unknownToken(String lock, LockOutcome.UnknownToken unknown) {
-        return "token is "
-                + unknown.token()
-                + ", but "
-                + (unknown.newest() == 0
+    /** Of a token that the lock has never given; its newest is 0 where nobody has taken it. */
+    static Problem unknownToken(String name, long token, long newest) {
+        String lock = "lock '" + name + "'";
+        String given =
+                newest == 0
                         ? "nobody has ever taken " + lock
-                        : "the newest of " + lock + " is " + unknown.newest());
+                        : "the newest of " + lock + " is " + newest;
+        return Problem.badRequest("token is " + token + ", but " + given);
     }
 }

@@ -5,6 +5,7 @@ import coterie.replication.agreed.AgreedState;
 import coterie.replication.agreed.Applied;
 import coterie.replication.agreed.Command;
 import coterie.replication.cluster.ClusterView;
+import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;
@@ -19,7 +20,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code /v1/cluster/members/{id}} and {@code /v1/cluster/cancel}: how operators change the ring.
+ * {@code /v1/cluster/members/{id}}, {@code …/cancel} and {@code …/accept-loss}: how operators
+ * change the ring.
  *
  * <p>Whether a wish is granted, the log alone says, since this node may be behind. What is asked of
  * this node's own view is whom it can reach.
@@ -164,6 +166,30 @@ final class MemberRoutes {
                             manner,
                             before,
                             (after, ready) -> ready.accept(RingPlan.ofCancelling(before, after)));
+                });
+    }
+
+    /** Lets strong keys that have lost too many replicas go on from what is left. */
+    void acceptLoss(Exchange exchange, RequestTarget target) {
+        byte[] given = target.parameters(Set.of("epoch")).getOrDefault("epoch", new byte[0]);
+        String epoch = new String(given, StandardCharsets.UTF_8);
+        if (!epoch.matches("[1-9][0-9]{0,17}")) {
+            throw RequestRefused.badRequest(
+                    "query parameter epoch is '"
+                            + epoch
+                            + "', but must be the cluster's present epoch, as /v1/cluster tells it");
+        }
+        Command accept = new Command.AcceptLoss(new Epoch(Long.parseLong(epoch)));
+        long timeoutNanos = RequestHeaders.timeoutNanos(exchange.headers());
+        Consumer<AgreedState> agreed =
+                after -> exchange.json(202, Map.of("epoch", after.membership().epoch().value()));
+        BodyReader.read(
+                exchange,
+                MAX_BODY_BYTES,
+                budget,
+                body -> {
+                    refuseBody(body, "accept-loss");
+                    proposals.propose(exchange, accept, timeoutNanos, "every key", agreed);
                 });
     }
 

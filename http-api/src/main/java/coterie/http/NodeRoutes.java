@@ -21,6 +21,7 @@ final class NodeRoutes {
     private final NodeId self;
     private final NodeStatus status;
     private final RepairRoutes repair;
+    private final StrongGauges strong;
     private final Gate gate;
     private final RequestMeter meter;
     private final PrometheusMeterRegistry registry;
@@ -31,15 +32,18 @@ final class NodeRoutes {
             NodeId self,
             NodeStatus status,
             RepairRoutes repair,
+            StrongGauges strong,
             Gate gate,
             RequestMeter meter,
             PrometheusMeterRegistry registry) {
         this.self = self;
         this.status = status;
         this.repair = repair;
+        this.strong = strong;
         this.gate = gate;
         this.meter = meter;
         this.registry = registry;
+        strong.show(registry);
         gauge("coterie.storage.keys", "Records, tombstones among them", StorageStatistics::keys);
         gauge("coterie.storage.used.bytes", "Bytes of pages in use", StorageStatistics::usedBytes);
         gauge("coterie.storage.map.bytes", "Size of the maps", StorageStatistics::mapBytes);
@@ -102,6 +106,7 @@ final class NodeRoutes {
         document.put("hints", repair.targets());
         document.put("unverified", repair.unverified());
         document.put("antiEntropy", repair.comparisons());
+        document.put("strong", strong.document(registry));
         return document;
     }
 

@@ -8,6 +8,7 @@ public enum ProblemCode {
     METHOD_NOT_ALLOWED(405, "method-not-allowed", "The method does not apply here"),
     CONFLICT(409, "conflict", "The change conflicts with what is agreed"),
     TOO_MANY_SIBLINGS(409, "too-many-siblings", "The key has too many siblings"),
+    ID_IN_USE(409, "id-in-use", "Another write has had the request id"),
     LOCKED(409, "locked", "Another holds the lock"),
     LOST(409, "lost", "The lock is held no more"),
     PRECONDITION_FAILED(412, "precondition-failed", "The condition does not hold"),

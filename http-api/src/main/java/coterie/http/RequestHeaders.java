@@ -108,10 +108,10 @@ record RequestHeaders(
         String consistency = only(headers, CONSISTENCY);
         if (consistency != null && !consistency.equals("eventual")) {
             throw consistency.equals("linearizable")
-                    ? new RequestRefused(
-                            Problem.notImplemented(
-                                    "Coterie-Consistency: linearizable is not built yet; only eventual is served"))
-                    : oneOf(CONSISTENCY, consistency, "eventual or linearizable");
+                    ? RequestRefused.badRequest(
+                            CONSISTENCY
+                                    + " is 'linearizable', but only strong keys, below /v1/strong, are")
+                    : oneOf(CONSISTENCY, consistency, "eventual");
         }
         if (headers.contains(SESSION)) {
             throw new RequestRefused(

@@ -23,7 +23,7 @@ final class StrongHeaders {
                     RequestHeaders.CONTEXT,
                     RequestHeaders.SESSION);
 
-    private static final List<String> PLANNED = List.of("Coterie-Request-Id");
+    private static final String REQUEST_ID = "Coterie-Request-Id";
 
     private static final String FENCE = "Coterie-Fence";
 
@@ -57,11 +57,37 @@ final class StrongHeaders {
                             + consistency
                             + "', but a strong key is always linearizable");
         }
-        for (String name : PLANNED) {
-            if (headers.contains(name)) {
-                throw new RequestRefused(Problem.notImplemented(name + " is not built yet"));
-            }
+    }
+
+    /**
+     * The id under which a write takes effect once, or null.
+     *
+     * @throws RequestRefused where it is none
+     */
+    static @Nullable String requestId(MultiMap headers) {
+        String id = RequestHeaders.only(headers, REQUEST_ID);
+        if (id != null && !Key.isBucket(id)) {
+            throw RequestRefused.badRequest(
+                    REQUEST_ID
+                            + " is '"
+                            + id
+                            + "', but must be 1 to "
+                            + Key.MAX_BUCKET_LENGTH
+                            + " of A-Za-z0-9._-");
         }
+        return id;
+    }
+
+    /** Why a write under an id that was used before changed nothing. */
+    static Problem idInUse(MultiMap headers, Key key) {
+        return Problem.of(
+                ProblemCode.ID_IN_USE,
+                REQUEST_ID
+                        + " is '"
+                        + headers.get(REQUEST_ID)
+                        + "', but a write of '"
+                        + key
+                        + "' with another value or condition has had that id");
     }
 
     /**

@@ -4,6 +4,7 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
+import coterie.replication.lock.GivenTokens;
 import coterie.replication.register.Condition;
 import coterie.replication.register.Fence;
 import coterie.replication.register.Version;
@@ -11,12 +12,15 @@ import coterie.ring.Key;
 import coterie.storage.version.Content;
 import io.vertx.core.http.HttpHeaders;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /v1/strong/{bucket}} and the keys below it, each with one linearizable value. */
 final class StrongRoutes {
 
     private final StrongKeys keys;
+    private final GivenTokens tokens;
     private final ListRoute list;
     private final RequestMeter meter;
     private final AdmissionControl admission;
@@ -29,6 +33,7 @@ final class StrongRoutes {
             AdmissionControl admission,
             ContentReader contents) {
         this.keys = keys;
+        this.tokens = new GivenTokens(keys);
         this.list = list;
         this.meter = meter;
         this.admission = admission;
@@ -52,12 +57,13 @@ final class StrongRoutes {
     void put(Exchange exchange, RequestTarget target) {
         Key key = key(exchange, target);
         Condition condition = StrongHeaders.condition(exchange.headers());
+        String id = StrongHeaders.requestId(exchange.headers());
         Fence fence = StrongHeaders.fence(exchange.headers());
         long timeoutNanos = RequestHeaders.timeoutNanos(exchange.headers());
         contents.read(
                 exchange,
                 (content, body) -> {
-                    StrongRequest.Change change = new StrongRequest.Change(condition, content);
+                    StrongRequest.Change change = new StrongRequest.Change(condition, content, id);
                     ask(exchange, new StrongRequest(key, change, fence, timeoutNanos), body);
                 });
     }
@@ -65,9 +71,10 @@ final class StrongRoutes {
     void delete(Exchange exchange, RequestTarget target) {
         Key key = key(exchange, target);
         Condition condition = StrongHeaders.condition(exchange.headers());
+        String id = StrongHeaders.requestId(exchange.headers());
         Fence fence = StrongHeaders.fence(exchange.headers());
         long timeoutNanos = RequestHeaders.timeoutNanos(exchange.headers());
-        StrongRequest.Change change = new StrongRequest.Change(condition, null);
+        StrongRequest.Change change = new StrongRequest.Change(condition, null, id);
         ask(exchange, new StrongRequest(key, change, fence, timeoutNanos), null);
     }
 
@@ -91,13 +98,35 @@ final class StrongRoutes {
                 exchange,
                 request.timeoutNanos(),
                 body,
-                timeoutNanos ->
+                timeoutNanos -> admitted(exchange, request.within(timeoutNanos), body));
+    }
+
+    private void admitted(Exchange exchange, StrongRequest request, @Nullable BodyReader body) {
+        Consumer<StrongOutcome> ended =
+                outcome -> {
+                    BodyReader.releaseIfAny(body);
+                    exchange.onLoop(() -> answer(exchange, request, outcome));
+                };
+        Fence fence = request.fence();
+        if (fence == null) {
+            keys.strong(request, ended);
+            return;
+        }
+        long deadline = System.nanoTime() + request.timeoutNanos();
+        LongConsumer found =
+                newest -> {
+                    if (newest > 0 && newest >= fence.token()) {
                         keys.strong(
-                                request.within(timeoutNanos),
-                                outcome -> {
-                                    BodyReader.releaseIfAny(body);
-                                    exchange.onLoop(() -> answer(exchange, request, outcome));
-                                }));
+                                request.within(Math.max(1, deadline - System.nanoTime())), ended);
+                    } else {
+                        BodyReader.releaseIfAny(body);
+                        exchange.onLoop(() ->
+                                exchange.problem(
+                                        LockRoutes.unknownToken(
+                                                fence.lock(), fence.token(), newest)));
+                    }
+                };
+        tokens.newest(fence, request.timeoutNanos(), found, ended::accept);
     }
 
     private void answer(Exchange exchange, StrongRequest request, StrongOutcome outcome) {
@@ -124,6 +153,8 @@ final class StrongRoutes {
             case StrongOutcome.Fenced fenced ->
                     exchange.problem(
                             StrongHeaders.fenced(exchange.headers(), request.key(), fenced.by()));
+            case StrongOutcome.IdInUse _ ->
+                    exchange.problem(StrongHeaders.idInUse(exchange.headers(), request.key()));
             case Failure failure -> {
                 boolean isWrite = request.change() != null;
                 if (isWrite) {

@@ -9,6 +9,8 @@ import coterie.replication.agreed.HostPort;
 import coterie.replication.cluster.Agreement;
 import coterie.replication.cluster.AgreementListener;
 import coterie.replication.cluster.Decision;
+import coterie.replication.cluster.DiskRegistration;
+import coterie.replication.cluster.DiskRegistry;
 import coterie.replication.paxos.PaxosLog;
 import coterie.replication.vertx.PeerStatus;
 import coterie.replication.vertx.PeerTransport;
@@ -100,6 +102,16 @@ final class AgreementParts implements AgreementListener {
 
     Agreement agreement() {
         return agreement;
+    }
+
+    /** Has the copies of strong keys and this node's disk agreed on. Before the start. */
+    DiskRegistry diskRegistry(int copies) {
+        return new DiskRegistration(
+                self,
+                agreement,
+                loop.environment(),
+                copies,
+                () -> transport.peers().stream().allMatch(PeerStatus::knowsDisks));
     }
 
     /** What is agreed on, as far as this node knows. */

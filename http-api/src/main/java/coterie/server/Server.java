@@ -7,7 +7,9 @@ import coterie.http.HttpApi;
 import coterie.replication.Node;
 import coterie.replication.agreed.Address;
 import coterie.replication.api.KeyValueStore;
+import coterie.replication.api.StrongKeys;
 import coterie.replication.cluster.Admission;
+import coterie.replication.cluster.DiskRegistry;
 import coterie.replication.cluster.JoinAnswer;
 import coterie.replication.cluster.JoinCodec;
 import coterie.replication.shard.HintSettings;
@@ -59,6 +61,7 @@ public final class Server {
     private final AgreementParts agreement;
     private final LivesFile lives;
     private final Node node;
+    private final DiskRegistry disks;
     private final Admission admission;
     private final Farewells farewells;
     private final HttpSide http;
@@ -133,6 +136,7 @@ public final class Server {
         this.lives = new LivesFile(storage.lives(), life, transport.shards().getFirst().mailbox());
         this.wires = host.wires();
         this.node = node(registry);
+        this.disks = agreement.diskRegistry(settings.strongCopies());
         this.admission = new Admission(clusterId, node, node, agreement::present);
         this.farewells =
                 new Farewells(
@@ -150,7 +154,7 @@ public final class Server {
                         vertx,
                         new HttpApi.Parts(
                                 node,
-                                null,
+                                node,
                                 node,
                                 node,
                                 clusterId,
@@ -203,6 +207,8 @@ public final class Server {
     }
 
     private void bind() throws StartException {
+        // Before any peer is heard, since one may tell that this folder is an old copy.
+        node.findDisk(disks);
         List<ShardLoop> loops = transport.shards();
         int httpServers = Math.min(loops.size(), Loops.count(vertx));
         Steps.await(
@@ -325,6 +331,11 @@ public final class Server {
 
     /** What clients may ask of it, for those in the same process; none of it passes the gate. */
     public KeyValueStore store() {
+        return node;
+    }
+
+    /** The same for strong keys. */
+    public StrongKeys strongKeys() {
         return node;
     }
 

@@ -93,6 +93,11 @@ class ManualCommandsTest {
         follow("docs/consistency.md");
     }
 
+    @Test
+    void strongKeysAndLocksGoAsTheyAreWritten() throws Exception {
+        follow("docs/strong-keys.md");
+    }
+
     private void follow(String page) throws Exception {
         Files.writeString(folder.resolve(".curlrc"), "silent\n");
         Files.writeString(

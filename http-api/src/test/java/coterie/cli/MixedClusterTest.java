@@ -11,6 +11,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -44,6 +45,9 @@ class MixedClusterTest {
             cluster.runs(1, released);
             cluster.startAll();
             writeThroughAll(cluster, "together", 0, 1, 2);
+            assertThat(cluster.client(2).get("/v1/strong/b/k").body())
+                    .asString(StandardCharsets.UTF_8)
+                    .contains("not-ready", "every member");
             assertAllIsReadFromAll(cluster, 0, 1, 2);
 
             assertThat(cluster.join(3, 0).line()).startsWith("ready ");
@@ -59,6 +63,9 @@ class MixedClusterTest {
                 writeThroughAll(cluster, "upgraded n" + (node + 1), 0, 1, 2, 3);
             }
             assertAllIsReadFromAll(cluster, 0, 1, 2, 3);
+            await(
+                    "there are strong keys",
+                    () -> cluster.client(2).get("/v1/strong/b/k").status() == 404);
         }
     }
 

@@ -128,11 +128,20 @@ final class NodeUnderTest implements AutoCloseable {
 
     /** As {@code kill -STOP}: it stands still, and its connections stay open. */
     void pause() {
+        signal("-STOP");
+    }
+
+    /** As {@code kill -CONT}. */
+    void resume() {
+        signal("-CONT");
+    }
+
+    private void signal(String name) {
         try {
             String pid = Long.toString(process.pid());
-            Process signal = new ProcessBuilder("kill", "-STOP", pid).inheritIO().start();
+            Process signal = new ProcessBuilder("kill", name, pid).inheritIO().start();
             if (signal.waitFor() != 0) {
-                throw new IllegalStateException("kill -STOP " + pid + " failed");
+                throw new IllegalStateException("kill " + name + " " + pid + " failed");
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -59,6 +60,12 @@ class ReleasedFoldersTest {
                             new ApiClient(cluster.urls().get(1)).get("/v1/buckets/lww").body());
             assertThat(bucket.path("n").asInt()).isEqualTo(2);
             assertThat(bucket.path("conflict").asText()).isEqualTo("last-write-wins");
+            ApiClient first = new ApiClient(cluster.urls().getFirst());
+            ProcessCluster.await(
+                    "they take strong keys",
+                    () ->
+                            first.request("PUT", "/v1/strong/b/k", Map.of(), new byte[1]).status()
+                                    == 204);
         } finally {
             cluster.stop();
         }

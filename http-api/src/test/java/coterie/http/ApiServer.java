@@ -43,11 +43,11 @@ public final class ApiServer implements AutoCloseable {
     private final int port;
 
     ApiServer(int members) {
-        this(members, null);
+        this(members, new FakeStrongKeys());
     }
 
-    /** One that serves strong keys, too, unless there are none. */
-    public ApiServer(int members, @Nullable StrongKeys strong) {
+    /** One with these strong keys. */
+    public ApiServer(int members, StrongKeys strong) {
         this.store = new FakeStore(members);
         gate.open();
         this.api =

@@ -3,6 +3,7 @@ package coterie.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -186,16 +187,23 @@ class BadInputTest {
 
     @Test
     void whatComesLaterSaysSo() {
-        assertProblem(
-                api.put("/v1/kv/b/k", "x", "Coterie-Consistency: linearizable"),
-                501,
-                "not-implemented");
         assertProblem(api.put("/v1/kv/b/k", "x", "Coterie-Session: abc"), 501, "not-implemented");
-        assertProblem(
-                api.put("/v1/kv/b/k", "x", "If-Match: *"), 501, "not-implemented", "If-Match");
         assertProblem(api.request("GET", "/"), 501, "not-implemented");
-        assertProblem(api.put("/v1/strong/b/a/k", "x"), 501, "not-implemented", "/v1/strong/b/a/k");
-        assertProblem(api.request("POST", "/v1/locks/l"), 501, "not-implemented", "POST");
+        assertProblem(api.request("POST", "/v1/snapshot"), 501, "not-implemented", "POST");
+        assertThat(api.store.puts).isEmpty();
+    }
+
+    @Test
+    void whatOnlyStrongKeysHavePointsToThem() {
+        for (String header :
+                List.of("Coterie-Consistency: linearizable", "If-Match: *", "If-None-Match: *")) {
+            assertProblem(
+                    api.put("/v1/kv/b/k", "x", header),
+                    400,
+                    "bad-request",
+                    header.replace(": ", " is '"),
+                    "/v1/strong");
+        }
         assertThat(api.store.puts).isEmpty();
     }
 

@@ -5,6 +5,7 @@ import coterie.replication.api.ListRequest;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
+import coterie.replication.api.StrongStatus;
 import coterie.replication.register.Condition;
 import coterie.replication.register.Version;
 import coterie.ring.Key;
@@ -111,5 +112,10 @@ public final class FakeStrongKeys implements StrongKeys {
                                 page, page.size() < keys.size() ? page.getLast() : null);
         nextList = null;
         Thread.ofVirtual().start(() -> listener.accept(outcome));
+    }
+
+    @Override
+    public StrongStatus strongStatus() {
+        return StrongStatus.NONE;
     }
 }

@@ -110,8 +110,7 @@ class HttpApiPageTest {
                         .forEach(name -> ofCode.add(lowerCase(name)));
             }
         }
-        // Only strong keys know them, and no node serves those yet.
-        ofCode.removeAll(Set.of("coterie-request-id", "coterie-fence"));
+
         Set<String> ofPage = new TreeSet<>();
         for (String heading : List.of("## Request headers", "## Answer headers")) {
             PAGE.rows(heading)

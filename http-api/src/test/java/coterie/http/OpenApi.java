@@ -18,9 +18,6 @@ final class OpenApi {
 
     static final JsonNode DOCUMENT = read("openapi.json");
 
-    /** The paths of strong keys, which the document is to have once a node serves them. */
-    private static final JsonNode STRONG = read("strong-keys.json");
-
     /** No operation names them, since any answer may have them. */
     private static final Set<String> GENERAL =
             Set.of("date", "cache-control", "connection", "content-type", "content-length");
@@ -64,7 +61,7 @@ final class OpenApi {
 
     private static @Nullable JsonNode operation(String method, String target) {
         String path = target.replaceFirst("^http://[^/]*", "").replaceFirst("(?s)\\?.*", "");
-        JsonNode paths = (path.matches("/v1/(strong|locks)/.*") ? STRONG : DOCUMENT).get("paths");
+        JsonNode paths = DOCUMENT.get("paths");
         for (Map.Entry<String, JsonNode> entry : paths.properties()) {
             String pattern =
                     entry.getKey()

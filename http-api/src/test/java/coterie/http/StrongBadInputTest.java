@@ -3,6 +3,7 @@ package coterie.http;
 import static coterie.http.BadInputTest.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -98,8 +99,29 @@ class StrongBadInputTest {
     }
 
     @Test
-    void headersThatComeLaterAreNotIgnored() {
-        refusedEverywhere("Coterie-Request-Id: r1", 501, "not-implemented");
+    void aRequestIdIsShortAndPlain() {
+        for (String id : List.of("a b", "a".repeat(65))) {
+            assertProblem(
+                    api.put(K, "v", "Coterie-Request-Id: " + id),
+                    400,
+                    "bad-request",
+                    id,
+                    "1 to 64");
+            assertProblem(
+                    api.request("DELETE", K, "Coterie-Request-Id: " + id), 400, "bad-request", id);
+        }
+    }
+
+    @Test
+    void aLossIsAcceptedOnlyInThePresentEpochAndWhereThereAreStrongKeys() {
+        String path = "/v1/cluster/accept-loss";
+        assertProblem(api.request("POST", path), 400, "bad-request", "epoch");
+        assertProblem(api.request("POST", path + "?epoch=9"), 409, "conflict", "is 1, not 9");
+        assertProblem(api.request("POST", path + "?epoch=1"), 409, "conflict", "never had");
+    }
+
+    @Test
+    void whatComesLaterSaysSo() {
         assertProblem(
                 api.send("PUT", "/v1/transactions/t1", "{}"), 501, "not-implemented", "not built");
         assertProblem(api.send("POST", "/v1/snapshot", "{}"), 501, "not-implemented", "not built");
@@ -157,22 +179,5 @@ class StrongBadInputTest {
         assertProblem(api.put(K, "x", "Content-Encoding: gzip"), 400, "bad-request", "gzip");
         String type = "Content-Type: " + "x".repeat(256);
         assertProblem(api.put(K, "x", type), 400, "bad-request", "Content-Type", "255");
-    }
-
-    @Test
-    void aServerWithoutStrongKeysSaysThatTheyAreNotBuilt() {
-        try (ApiServer without = new ApiServer(3)) {
-            for (String method : new String[] {"GET", "PUT", "DELETE"}) {
-                assertProblem(
-                        without.request(method, K),
-                        501,
-                        "not-implemented",
-                        method + " /v1/strong/b/k is not built yet");
-            }
-            assertProblem(without.request("GET", "/v1/strong/b"), 501, "not-implemented");
-            for (String method : new String[] {"POST", "PUT", "DELETE"}) {
-                assertProblem(without.request(method, "/v1/locks/l"), 501, "not-implemented");
-            }
-        }
     }
 }

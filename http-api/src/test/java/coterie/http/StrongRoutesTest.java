@@ -7,6 +7,7 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaReport;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
 import coterie.replication.register.Fence;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
@@ -226,11 +227,54 @@ class StrongRoutesTest {
         assertThat(strong.requests.getLast().timeoutNanos()).isEqualTo(5_000_000_000L);
     }
 
+    /** Has the lock give so many tokens, and the node see the last one. */
+    private void give(String lock, int tokens) {
+        for (int token = 1; token <= tokens; token++) {
+            api.send("POST", "/v1/locks/" + lock, "{\"owner\":\"o\"}");
+            api.request("DELETE", "/v1/locks/" + lock + "?token=" + token);
+        }
+        api.request("GET", K, "Coterie-Fence: " + lock + "=" + tokens);
+    }
+
+    @Test
+    void aTokenThatWasNeverGivenTouchesNoKey() {
+        give("orders", 2);
+
+        assertProblem(
+                api.put(K, "x", "Coterie-Fence: orders=3"),
+                400,
+                "bad-request",
+                "token is 3",
+                "'orders' is 2");
+        assertProblem(
+                api.put(K, "x", "Coterie-Fence: other=0"),
+                400,
+                "bad-request",
+                "nobody has ever taken");
+        assertThat(api.request("GET", K).status()).isEqualTo(404);
+    }
+
+    @Test
+    void aRequestIdReachesTheStore() {
+        for (String method : List.of("PUT", "DELETE")) {
+            strong.next = StrongOutcome.IdInUse.ID_IN_USE;
+            assertProblem(
+                    api.request(method, K, "Coterie-Request-Id: r1"),
+                    409,
+                    "id-in-use",
+                    "'r1'",
+                    "'b/k'");
+            assertThat(strong.requests.getLast().change())
+                    .extracting(StrongRequest.Change::requestId)
+                    .isEqualTo("r1");
+        }
+    }
+
     @Test
     void aFenceReachesTheStore() {
-        api.request("GET", K, "Coterie-Fence: orders=9223372036854775807");
-        assertThat(strong.requests.getLast().fence())
-                .isEqualTo(new Fence("orders", Long.MAX_VALUE));
+        give("a.B_c-1", 17);
+        give("orders", 2);
+        assertThat(strong.requests.getLast().fence()).isEqualTo(new Fence("orders", 2));
         api.put(K, "x", "Coterie-Fence: orders=0");
         assertThat(strong.requests.getLast().fence()).isEqualTo(new Fence("orders", 0));
         api.request("DELETE", K, "Coterie-Fence: a.B_c-1=17");
@@ -241,6 +285,7 @@ class StrongRoutesTest {
 
     @Test
     void whoComesWithALowerTokenIsToldTheHighest() {
+        give("orders", 18);
         for (String method : new String[] {"GET", "PUT", "DELETE"}) {
             strong.next = new StrongOutcome.Fenced(new Fence("orders", 18));
             RawClient.Response late = api.request(method, K, "Coterie-Fence: orders=17");
@@ -251,6 +296,7 @@ class StrongRoutesTest {
 
     @Test
     void oneLockGuardsAKey() {
+        give("carts", 19);
         strong.next = new StrongOutcome.Fenced(new Fence("orders", 18));
         RawClient.Response other = api.put(K, "x", "Coterie-Fence: carts=19");
         assertProblem(other, 409, "conflict", "Coterie-Fence is carts=19", "'orders'");

@@ -12,12 +12,14 @@ import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
+import coterie.replication.api.StrongStatus;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.cluster.Agreement;
 import coterie.replication.cluster.AgreementView;
 import coterie.replication.cluster.ClusterChanges;
 import coterie.replication.cluster.ClusterView;
 import coterie.replication.cluster.Decision;
+import coterie.replication.cluster.DiskRegistry;
 import coterie.replication.message.Message;
 import coterie.replication.message.NodeMessage;
 import coterie.replication.message.RegisterRequest;
@@ -43,7 +45,6 @@ import coterie.storage.ShardMap;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -181,24 +182,44 @@ public final class Node
      * Finds out on which disk this node keeps its part of the strong keys. It takes part once the
      * cluster has agreed on that. To be called before the start.
      *
-     * @param listener hears of the disk's id once it is durable, and again whenever the node has
-     *     found out that it forgot something; on the first shard's mailbox
+     * @param registry hears of the disk's id once it is durable, and again whenever the node has
+     *     found out that it forgot something
      */
-    public void findDisk(LongConsumer listener) {
-        shards.forEach(shard -> shard.strongPartitions().awaitDisk());
-        roles.findDisk(listener);
+    public void findDisk(DiskRegistry registry) {
+        roles.findDisk(registry);
+    }
+
+    @Override
+    public void findDiskAgain() {
+        roles.findDiskAgain();
     }
 
     @Override
     public void listStrong(ListRequest request, Consumer<ListOutcome> listener) {
         Shard shard = shardOf(request);
-        shard.post(() -> shard.strongCoordinator().list(request, listener));
+        withStrongKeys(shard, () -> shard.strong().list(request, listener), listener);
     }
 
     @Override
     public void strong(StrongRequest request, Consumer<StrongOutcome> listener) {
         Shard shard = shardOf(request.key());
-        shard.post(() -> shard.strongCoordinator().request(request, listener));
+        withStrongKeys(shard, () -> shard.strong().request(request, listener), listener);
+    }
+
+    /** A cluster's first request has the disks registered, and tries again meanwhile. */
+    private void withStrongKeys(Shard shard, Runnable request, Consumer<? super Failure> refused) {
+        if (agreed().strong().areInUse()) {
+            shard.post(request);
+        } else {
+            roles.wantStrongKeys(() -> shard.post(request), refused);
+        }
+    }
+
+    @Override
+    public StrongStatus strongStatus() {
+        return shards.stream()
+                .map(shard -> shard.strong().status())
+                .reduce(StrongStatus.NONE, StrongStatus::plus);
     }
 
     @Override

@@ -38,7 +38,7 @@ public final class NodeRepair {
     }
 
     private void startRound(int round) {
-        shards.forEach(shard -> shard.post(() -> shard.antiEntropy().startRound(round)));
+        shards.forEach(shard -> shard.post(() -> shard.startRound(round)));
     }
 
     /**

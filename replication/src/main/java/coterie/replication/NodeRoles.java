@@ -2,10 +2,12 @@ package coterie.replication;
 
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.agreed.Command;
+import coterie.replication.api.Failure;
 import coterie.replication.cluster.Agreement;
 import coterie.replication.cluster.AgreementView;
 import coterie.replication.cluster.ClusterChanges;
 import coterie.replication.cluster.Decision;
+import coterie.replication.cluster.DiskRegistry;
 import coterie.replication.cluster.RingDuties;
 import coterie.replication.message.Consensus;
 import coterie.replication.message.Gossip;
@@ -21,7 +23,6 @@ import coterie.replication.shard.Environment;
 import coterie.ring.NodeId;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -124,8 +125,25 @@ final class NodeRoles {
     }
 
     /** Looks for the disk's id; see {@link OwnDisk#find}. */
-    void findDisk(LongConsumer listener) {
-        first.post(() -> disk.find(listener));
+    void findDisk(DiskRegistry registry) {
+        first.post(() -> disk.find(registry));
+    }
+
+    void findDiskAgain() {
+        first.post(disk::findAgain);
+    }
+
+    /** Has the cluster begin with strong keys, or says why it cannot. */
+    void wantStrongKeys(Runnable begun, Consumer<? super Failure> refused) {
+        first.post(() -> {
+            if (disk.wantStrongKeys()) {
+                begun.run();
+            } else {
+                refused.accept(
+                        new Failure.NotReady(
+                                "strong keys begin once every member has been seen to run a version that has them"));
+            }
+        });
     }
 
     AgreementView agreement() {

@@ -1,10 +1,14 @@
 package coterie.replication;
 
+import coterie.replication.cluster.DiskRegistry;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.LongConsumer;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +22,11 @@ final class OwnDisk {
 
     private final List<Shard> shards;
     private final Shard first;
-    private @Nullable LongConsumer listener;
+
+    /** One runs at a time, or partitions could keep another id than the last one that was told. */
+    private final Deque<Runnable> searches = new ArrayDeque<>();
+
+    private @Nullable DiskRegistry registry;
 
     OwnDisk(List<Shard> shards) {
         this.shards = shards;
@@ -28,11 +36,20 @@ final class OwnDisk {
     /**
      * Looks for the id, and gives one to a disk that has none.
      *
-     * @param listener hears of the id once it is durable, and of each that comes later
+     * @param registry hears of the id once it is durable, and of each that comes later
      */
-    void find(LongConsumer listener) {
-        this.listener = listener;
-        take(false, () -> {});
+    void find(DiskRegistry registry) {
+        this.registry = registry;
+        findAgain();
+    }
+
+    void findAgain() {
+        search(false, () -> {});
+    }
+
+    /** See {@link DiskRegistry#wantStrongKeys}. */
+    boolean wantStrongKeys() {
+        return registry != null && registry.wantStrongKeys();
     }
 
     /**
@@ -41,10 +58,17 @@ final class OwnDisk {
      * @param durable run once the disk knows that
      */
     void forget(Runnable durable) {
-        if (listener == null) {
+        if (registry == null) {
             durable.run();
         } else {
-            take(true, durable);
+            search(true, durable);
+        }
+    }
+
+    private void search(boolean isAnother, Runnable durable) {
+        searches.add(() -> take(isAnother, durable));
+        if (searches.size() == 1) {
+            searches.getFirst().run();
         }
     }
 
@@ -53,29 +77,30 @@ final class OwnDisk {
         Set<Long> found = new TreeSet<>();
         List<Shard> left = new ArrayList<>(shards);
         for (Shard shard : shards) {
-            shard.post(() ->
-                    shard.strongPartitions()
-                            .takeDisk(
-                                    drawn,
-                                    isAnother,
-                                    ids ->
-                                            first.post(() -> {
-                                                found.addAll(ids);
-                                                left.remove(shard);
-                                                if (left.isEmpty()) {
-                                                    taken(found, durable);
-                                                }
-                                            })));
+            Consumer<Set<Long>> gather =
+                    ids ->
+                            first.post(() -> {
+                                found.addAll(ids);
+                                left.remove(shard);
+                                if (left.isEmpty()) {
+                                    taken(found, durable);
+                                }
+                            });
+            shard.post(() -> shard.strong().takeDisk(drawn, isAnother, gather));
         }
     }
 
     private void taken(Set<Long> ids, Runnable durable) {
-        LongConsumer told = listener;
         if (ids.size() > 1) {
             take(true, durable);
-        } else if (told != null) {
-            told.accept(ids.iterator().next());
-            durable.run();
+            return;
         }
+        searches.remove();
+        if (searches.isEmpty()) {
+            Objects.requireNonNull(registry).diskIs(ids.iterator().next());
+        } else {
+            searches.getFirst().run();
+        }
+        durable.run();
     }
 }

@@ -21,10 +21,7 @@ import coterie.replication.request.Coordinator;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.shard.ShardParts;
-import coterie.replication.strong.StrongCoordinator;
-import coterie.replication.strong.StrongListing;
-import coterie.replication.strong.StrongPartitions;
-import coterie.replication.strong.StrongReplica;
+import coterie.replication.strong.StrongShard;
 import coterie.replication.transfer.Transfers;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -43,9 +40,7 @@ public final class Shard {
     private final ShardContext context;
     private final Replica replica;
     private final Coordinator coordinator;
-    private final StrongReplica strongReplica;
-    private final StrongPartitions strongPartitions;
-    private final StrongCoordinator strongCoordinator;
+    private final StrongShard strong;
     private final Fence fence;
     private final HintDelivery hintDelivery;
     private final AntiEntropy antiEntropy;
@@ -66,9 +61,7 @@ public final class Shard {
         ForgottenEntries forgotten = new ForgottenEntries();
         this.replica = new Replica(context, completeness);
         this.coordinator = new Coordinator(context, replica, forgotten);
-        this.strongReplica = new StrongReplica(context);
-        this.strongPartitions = new StrongPartitions(context, partitions);
-        this.strongCoordinator = new StrongCoordinator(context, strongReplica);
+        this.strong = new StrongShard(context, partitions);
         this.fence = new Fence(context, coordinator, this::serve);
         this.hintDelivery = new HintDelivery(context);
 
@@ -82,7 +75,7 @@ public final class Shard {
 
     /** Begins what it does of its own accord. */
     void start() {
-        strongPartitions.ringChanged();
+        strong.start();
         hintDelivery.start();
         antiEntropy.start();
         tombstones.start();
@@ -97,14 +90,13 @@ public final class Shard {
      */
     public void adopt(AgreedState next) {
         if (!context.rings().adopt(next)) {
-            strongPartitions.agreed();
+            strong.agreed();
         } else {
-            strongPartitions.ringChanged(); // before others may say that all is fetched
+            strong.ringChanged(); // before others may say that all is fetched
             antiEntropy.ringChanged();
             tombstones.ringChanged();
             transfers.ringChanged();
             context.underWay().ringChanged();
-            strongCoordinator.ringChanged();
             fence.ringChanged();
             hintDelivery.ringChanged();
         }
@@ -125,13 +117,7 @@ public final class Shard {
             case Request.ListKeys list -> replica.list(from, list);
             case Request.Probe probe ->
                     context.reply(from, new Reply.Present(probe.id(), context.epoch()));
-            case RegisterRequest.Ask ask ->
-                    strongReplica.answer(ask, reply -> context.reply(from, reply));
-            case RegisterRequest.Fetch fetch ->
-                    strongPartitions.tell(fetch, reply -> context.reply(from, reply));
-            case RegisterRequest.ListRegisters list ->
-                    new StrongListing(context).answer(list, reply -> context.reply(from, reply));
-            case RegisterRequest.Propose propose -> strongCoordinator.proposed(from, propose);
+            case RegisterRequest<?> register -> strong.serve(from, register);
             case RepairRequest<?> repair -> partner.serve(from, repair);
         }
     }
@@ -152,6 +138,13 @@ public final class Shard {
     void back(NodeId member) {
         hintDelivery.back(member);
         antiEntropy.back();
+        strong.back();
+    }
+
+    /** A round of anti-entropy begins. */
+    void startRound(int round) {
+        antiEntropy.startRound(round);
+        strong.startRound();
     }
 
     public void disconnected(NodeId peer) {
@@ -171,14 +164,8 @@ public final class Shard {
         return coordinator;
     }
 
-    /** To whom clients' requests for strong keys go. */
-    public StrongCoordinator strongCoordinator() {
-        return strongCoordinator;
-    }
-
-    /** This node's part in the strong keys of each partition. */
-    public StrongPartitions strongPartitions() {
-        return strongPartitions;
+    StrongShard strong() {
+        return strong;
     }
 
     public AntiEntropy antiEntropy() {
@@ -196,7 +183,7 @@ public final class Shard {
     /** How far it is with all that it has to fetch and to hand over; from any thread. */
     TransferStatus progress() {
         TransferStatus status = transfers.status();
-        return status.plusFetches(strongPartitions.left());
+        return status.plusFetches(strong.status().learningPartitions());
     }
 
     /** What this shard has to fetch and to hand over while the ring changes. */

@@ -29,10 +29,12 @@ import coterie.storage.Slot;
 import coterie.storage.StorageEngine;
 import coterie.storage.Update;
 import coterie.storage.UpdateOutcome;
+import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.core.SimulatedDisk;
 import coterie.storage.core.SimulatedShard;
 import coterie.storage.core.StorageSettings;
+import coterie.storage.table.Table;
 import coterie.storage.version.Siblings;
 import java.util.ArrayList;
 import java.util.List;
@@ -193,7 +195,7 @@ public final class Troupe {
     }
 
     /** Ends the node in order. */
-    void stop(String name) {
+    public void stop(String name) {
         engine(name).close(() -> {});
         pass(10);
         crash(name);
@@ -201,16 +203,16 @@ public final class Troupe {
 
     /** What is on the disk of a node, for {@link #putBack}. */
     @SuppressWarnings("ArrayRecordComponent") // handed on, compared by nobody
-    record Folder(SimulatedDisk disk, byte[] lives) {}
+    public record Folder(SimulatedDisk disk, byte[] lives) {}
 
-    Folder copy(String name) {
+    public Folder copy(String name) {
         return new Folder(
                 Objects.requireNonNull(disks.get(id(name))).copy(),
                 Objects.requireNonNull(lives.get(id(name))));
     }
 
     /** Puts a copy in the place of what a node has that does not run. */
-    void putBack(String name, Folder copy) {
+    public void putBack(String name, Folder copy) {
         disks.put(id(name), copy.disk().copy());
         lives.put(id(name), copy.lives());
     }
@@ -229,14 +231,15 @@ public final class Troupe {
         lives.remove(id(name));
     }
 
-    /** Damages a record that the node holds. */
+    /** Damages the record, or else the register, that the node holds. */
     public void damage(String name, Key key) {
         if (actors.containsKey(id(name))) {
             actor(name).shard.drain();
             pass(20);
         }
         SimulatedDisk disk = Objects.requireNonNull(disks.get(id(name)));
-        if (!disk.corrupt(membership().ring().partitioner().of(key), key)) {
+        byte[] row = KeyCodec.recordKey(membership().ring().partitioner().of(key), key);
+        if (!disk.corrupt(Table.RECORDS, row) && !disk.corrupt(Table.CELLS, row)) {
             throw new IllegalArgumentException(name + " holds nothing of " + key);
         }
     }
@@ -277,7 +280,6 @@ public final class Troupe {
         return actor(name).shard;
     }
 
-    /** Lets time pass. */
     public void pass(long millis) {
         time.pass(millis);
     }
@@ -297,7 +299,6 @@ public final class Troupe {
         pass(1);
     }
 
-    /** A node joins. */
     public void join(String name) {
         begin(new RingChange.Join(Member.of(id(name))));
     }

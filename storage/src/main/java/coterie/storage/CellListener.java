@@ -1,5 +1,7 @@
 package coterie.storage;
 
+import java.util.function.Consumer;
+
 /**
  * Hears how an update of cells ended, once. Called on the mailbox of the shard, never from inside
  * {@link StorageEngine#change}.
@@ -23,4 +25,19 @@ public interface CellListener<A> {
      *     UpdateOutcome.Failed} if the change may yet appear
      */
     void failed(UpdateOutcome outcome);
+
+    /** One that waits in any case, and does not ask why an update failed. */
+    static <A> CellListener<A> of(Consumer<A> durable, Runnable failed) {
+        return new CellListener<>() {
+            @Override
+            public void durable(A answer) {
+                durable.accept(answer);
+            }
+
+            @Override
+            public void failed(UpdateOutcome outcome) {
+                failed.run();
+            }
+        };
+    }
 }

@@ -1,5 +1,7 @@
 package coterie.storage;
 
+import java.util.function.Function;
+
 /**
  * A change of the cells of one partition. It is a pure function of what they hold, since it may be
  * applied again.
@@ -16,4 +18,28 @@ public interface CellUpdate<A> {
 
     /** Whether it may draw on the space that is reserved for deletes when the disk is full. */
     boolean mayUseReserve();
+
+    /**
+     * The update that a function makes.
+     *
+     * @param sizeBytes of the values that it brings; without any it may use the reserve
+     */
+    static <A> CellUpdate<A> of(long sizeBytes, Function<Cells, A> change) {
+        return new CellUpdate<>() {
+            @Override
+            public A apply(Cells cells) {
+                return change.apply(cells);
+            }
+
+            @Override
+            public long sizeBytes() {
+                return sizeBytes;
+            }
+
+            @Override
+            public boolean mayUseReserve() {
+                return sizeBytes == 0;
+            }
+        };
+    }
 }

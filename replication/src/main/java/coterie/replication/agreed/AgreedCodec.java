@@ -4,7 +4,6 @@ import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Count;
 import coterie.replication.api.Quorum;
 import coterie.ring.ClusterId;
-import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.codec.Input;
@@ -29,7 +28,10 @@ public final class AgreedCodec {
     /** The id follows the buckets. */
     private static final int STATE_FORMAT_WITH_ID = 2;
 
-    /** The newest version: the members' disks follow the id, which is empty where there is none. */
+    /**
+     * The newest version: the terms of strong keys follow the id, which is empty where there is
+     * none.
+     */
     public static final int NEWEST_STATE_FORMAT = 3;
 
     /** The version of a command's layout. */
@@ -45,6 +47,8 @@ public final class AgreedCodec {
     private static final int SET_MEMBER = 8;
     private static final int IDENTIFY = 9;
     private static final int SET_DISK = 10;
+    private static final int SET_STRONG_COPIES = 11;
+    private static final int ACCEPT_LOSS = 12;
 
     /** A word in place of a number of replicas is told from {@link #FIRST_WORD} on. */
     private static final List<Count.Word> WORDS = List.of(Count.Word.values());
@@ -55,7 +59,7 @@ public final class AgreedCodec {
 
     /** The oldest version in which the state can be told, so that older members read it, too. */
     public static int formatOf(AgreedState state) {
-        if (!state.disks().isEmpty()) {
+        if (state.strong().areAgreed()) {
             return NEWEST_STATE_FORMAT;
         }
         return state.id() == null ? STATE_FORMAT : STATE_FORMAT_WITH_ID;
@@ -84,7 +88,7 @@ public final class AgreedCodec {
             out.text(id == null ? "" : id.value());
         }
         if (format >= NEWEST_STATE_FORMAT) {
-            putDisks(out, state.disks());
+            StrongTermsCodec.put(out, state.strong());
         }
         return out.toBytes();
     }
@@ -107,7 +111,9 @@ public final class AgreedCodec {
                             addresses(in),
                             buckets(in),
                             format < STATE_FORMAT_WITH_ID ? null : id(in),
-                            format < NEWEST_STATE_FORMAT ? new TreeMap<>() : disks(in));
+                            format < NEWEST_STATE_FORMAT
+                                    ? StrongTerms.NONE
+                                    : StrongTermsCodec.terms(in));
             checkEnd(in);
             return state;
         } catch (IllegalArgumentException e) {
@@ -134,28 +140,6 @@ public final class AgreedCodec {
     private static @Nullable ClusterId id(Input in) throws MalformedException {
         String id = in.text();
         return id.isEmpty() ? null : new ClusterId(id);
-    }
-
-    /** No disk took another one's place at epoch 0, which therefore stands for none. */
-    private static void putDisks(Output out, SortedMap<NodeId, Disk> disks) {
-        out.varint(disks.size());
-        disks.forEach((member, disk) -> {
-            Epoch replacedAt = disk.replacedAt();
-            out.text(member.value());
-            out.u64(disk.id());
-            out.varint(replacedAt == null ? 0 : replacedAt.value());
-        });
-    }
-
-    private static SortedMap<NodeId, Disk> disks(Input in) throws MalformedException {
-        SortedMap<NodeId, Disk> disks = new TreeMap<>();
-        for (int left = in.count(Long.BYTES); left > 0; left--) {
-            NodeId member = new NodeId(in.text());
-            long id = in.u64();
-            long replacedAt = in.varint();
-            disks.put(member, new Disk(id, replacedAt == 0 ? null : new Epoch(replacedAt)));
-        }
-        return disks;
     }
 
     /** The bytes of a command. */
@@ -209,6 +193,14 @@ public final class AgreedCodec {
                 out.text(set.member().value());
                 out.u64(set.disk());
             }
+            case Command.SetStrongCopies set -> {
+                out.u8(SET_STRONG_COPIES);
+                out.u8(set.copies());
+            }
+            case Command.AcceptLoss accept -> {
+                out.u8(ACCEPT_LOSS);
+                MembershipCodec.put(out, accept.at());
+            }
         }
         return out.toBytes();
     }
@@ -248,6 +240,8 @@ public final class AgreedCodec {
             case SET_MEMBER -> setMember(in);
             case IDENTIFY -> new Command.Identify(new ClusterId(in.text()));
             case SET_DISK -> new Command.SetDisk(new NodeId(in.text()), in.u64());
+            case SET_STRONG_COPIES -> new Command.SetStrongCopies(in.u8());
+            case ACCEPT_LOSS -> new Command.AcceptLoss(MembershipCodec.epoch(in));
             default -> throw new MalformedException("command " + kind + " is unknown");
         };
     }

@@ -26,14 +26,14 @@ import org.jspecify.annotations.Nullable;
  * @param buckets the properties of the buckets for which they were set
  * @param id the cluster's own one, random, so that no other cluster has it, or null until it is
  *     agreed on: founders begin with nothing in common but the list that they were given
- * @param disks those of the members that have told theirs
+ * @param strong what concerns strong keys
  */
 public record AgreedState(
         Membership membership,
         SortedMap<NodeId, Address> addresses,
         SortedMap<String, BucketProperties> buckets,
         @Nullable ClusterId id,
-        SortedMap<NodeId, Disk> disks) {
+        StrongTerms strong) {
 
     /** The most buckets of which the properties may be set. */
     public static final int MAX_BUCKETS = 10_000;
@@ -41,15 +41,14 @@ public record AgreedState(
     public AgreedState {
         addresses = Collections.unmodifiableSortedMap(new TreeMap<>(addresses));
         buckets = Collections.unmodifiableSortedMap(new TreeMap<>(buckets));
-        disks = Collections.unmodifiableSortedMap(new TreeMap<>(disks));
     }
 
-    /** Of a cluster without an id of its own, in which nobody has told its disk. */
+    /** Of a cluster without an id of its own, and without strong keys. */
     public AgreedState(
             Membership membership,
             SortedMap<NodeId, Address> addresses,
             SortedMap<String, BucketProperties> buckets) {
-        this(membership, addresses, buckets, null, new TreeMap<>());
+        this(membership, addresses, buckets, null, StrongTerms.NONE);
     }
 
     /** Of a cluster that begins. */
@@ -82,6 +81,8 @@ public record AgreedState(
             case Command.GoOn on -> with(membership.goingOnAt(on.epoch()), addresses);
             case Command.Identify identify -> identify(identify.id());
             case Command.SetDisk set -> set(set);
+            case Command.SetStrongCopies set -> with(membership, strong.withCopies(set.copies()));
+            case Command.AcceptLoss accept -> acceptLoss(accept.at());
         };
     }
 
@@ -89,7 +90,8 @@ public record AgreedState(
     private Applied identify(ClusterId wished) {
         return id != null
                 ? unchanged()
-                : new Applied(new AgreedState(membership, addresses, buckets, wished, disks), null);
+                : new Applied(
+                        new AgreedState(membership, addresses, buckets, wished, strong), null);
     }
 
     private Applied begin(Command.Begin begin) {
@@ -132,7 +134,7 @@ public record AgreedState(
         }
         TreeMap<String, BucketProperties> changed = new TreeMap<>(buckets);
         changed.put(set.bucket(), set.properties());
-        return new Applied(new AgreedState(membership, addresses, changed, id, disks), null);
+        return new Applied(new AgreedState(membership, addresses, changed, id, strong), null);
     }
 
     private Applied relocate(Command.Relocate relocate) {
@@ -150,15 +152,31 @@ public record AgreedState(
         if (!membership.states().containsKey(member)) {
             return rejected(Reason.UNKNOWN_MEMBER, member + " is no member");
         }
-        Disk before = disks.get(member);
+        Disk before = strong.disks().get(member);
         if (before != null && before.id() == set.disk()) {
             return unchanged();
         }
         Epoch next = membership.epoch().next();
-        TreeMap<NodeId, Disk> changed = new TreeMap<>(disks);
-        changed.put(member, new Disk(set.disk(), before == null ? null : next));
+        Disk disk = new Disk(set.disk(), before == null ? null : next);
         Membership after = before == null ? membership : membership.goingOnAt(next);
-        return new Applied(new AgreedState(after, addresses, buckets, id, changed), null);
+        return with(after, strong.withDisk(member, disk));
+    }
+
+    /** A command that comes late would accept a loss of which the operator never heard. */
+    private Applied acceptLoss(Epoch at) {
+        if (!at.equals(membership.epoch())) {
+            return rejected(
+                    Reason.CONFLICT,
+                    "the epoch is "
+                            + membership.epoch()
+                            + ", not "
+                            + at
+                            + "; look at the status again");
+        }
+        if (!strong.areInUse()) {
+            return rejected(Reason.CONFLICT, "this cluster has never had strong keys");
+        }
+        return with(membership.goingOnAt(at.next()), strong.withLossAcceptedAt(at.next()));
     }
 
     private Applied settle(Verdict verdict, SortedMap<NodeId, Address> known) {
@@ -172,9 +190,12 @@ public record AgreedState(
     private Applied with(Membership next, SortedMap<NodeId, Address> known) {
         TreeMap<NodeId, Address> left = new TreeMap<>(known);
         left.keySet().removeAll(next.former());
-        TreeMap<NodeId, Disk> kept = new TreeMap<>(disks);
-        kept.keySet().removeAll(next.former());
+        StrongTerms kept = strong.passing(membership, next);
         return new Applied(new AgreedState(next, left, buckets, id, kept), null);
+    }
+
+    private Applied with(Membership next, StrongTerms terms) {
+        return new Applied(new AgreedState(next, addresses, buckets, id, terms), null);
     }
 
     private Applied unchanged() {

@@ -90,10 +90,22 @@ public sealed interface Command {
 
     /**
      * A member has this disk. If it had another one before, a new epoch begins: the member has
-     * forgotten what it promised, and a new epoch voids the promises of all earlier ones. Programs
-     * of the first versions pass the command over, so it is proposed only where no member runs one.
+     * forgotten what it promised, and a new epoch voids the promises of all earlier ones.
      *
      * @param disk its id
      */
     record SetDisk(NodeId member, long disk) implements Command {}
+
+    /**
+     * Says how many primaries strong keys have, unless that is agreed on. Programs without strong
+     * keys pass it over, so it is proposed only where no member runs one.
+     */
+    record SetStrongCopies(int copies) implements Command {}
+
+    /**
+     * Lets strong keys that have lost too many replicas go on from what is left, in a new epoch.
+     *
+     * @param at the epoch in which the operator saw the loss
+     */
+    record AcceptLoss(Epoch at) implements Command {}
 }

@@ -20,4 +20,7 @@ public interface StrongKeys {
      * @param request of which the R is of no account
      */
     void listStrong(ListRequest request, Consumer<ListOutcome> listener);
+
+    /** What they wait for at this node. */
+    StrongStatus strongStatus();
 }

@@ -12,6 +12,7 @@ public sealed interface StrongOutcome
                 StrongOutcome.Changed,
                 StrongOutcome.ConditionFailed,
                 StrongOutcome.Fenced,
+                StrongOutcome.IdInUse,
                 Failure {
 
     /** The key's value at one moment between request and answer. */
@@ -43,4 +44,9 @@ public sealed interface StrongOutcome
      * @param by the highest token that has touched the key
      */
     record Fenced(Fence by) implements StrongOutcome {}
+
+    /** Another change of the key has had this request id. Nothing was changed. */
+    enum IdInUse implements StrongOutcome {
+        ID_IN_USE
+    }
 }

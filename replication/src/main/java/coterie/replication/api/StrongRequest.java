@@ -23,8 +23,21 @@ public record StrongRequest(
      *
      * @param condition without which nothing is changed
      * @param content null to delete what is there
+     * @param requestId under which it takes effect once, however often it is sent; or null
      */
-    public record Change(Condition condition, @Nullable Content content) {}
+    public record Change(
+            Condition condition, @Nullable Content content, @Nullable String requestId) {
+
+        /** One without a request id. */
+        public Change(Condition condition, @Nullable Content content) {
+            this(condition, content, null);
+        }
+    }
+
+    /** Whether it does no harm to carry it out twice. */
+    public boolean isRepeatable() {
+        return change == null || change.requestId() != null;
+    }
 
     /** The same, with so much time left. */
     public StrongRequest within(long nanos) {

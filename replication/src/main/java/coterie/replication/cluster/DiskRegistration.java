@@ -13,10 +13,13 @@ import org.jspecify.annotations.Nullable;
  * it promised, so it is to promise nothing until the log has its new disk, and with that a new
  * epoch.
  *
- * <p>It does nothing before it is told of a disk. On the mailbox of the node's first shard, but for
- * the query that says otherwise.
+ * <p>The copies of strong keys are agreed on as soon as all members understand that. Disks are
+ * registered only once a client has asked for a strong key, so a cluster that has none never waits
+ * for their replicas.
+ *
+ * <p>On the mailbox of the node's first shard.
  */
-public final class DiskRegistration {
+public final class DiskRegistration implements DiskRegistry {
 
     /** How long one attempt lasts. */
     private static final long PATIENCE_NANOS = 5_000_000_000L;
@@ -27,88 +30,109 @@ public final class DiskRegistration {
     private final NodeId self;
     private final Agreement agreement;
     private final Environment environment;
+    private final int copies;
     private final BooleanSupplier allUnderstand;
-    private volatile @Nullable Long disk;
-    private boolean isTrying;
+    private @Nullable Long disk;
+    private @Nullable Command attempted;
+    private boolean isWanted;
     private long pauseNanos = SHORTEST_PAUSE_NANOS;
 
     /**
      * Before the agreement's start.
      *
-     * @param allUnderstand whether every member is known to run a program that understands {@link
-     *     Command.SetDisk}
+     * @param copies that strong keys are to have, by this node's settings
+     * @param allUnderstand whether every member is known to run a program that has strong keys
      */
     public DiskRegistration(
             NodeId self,
             Agreement agreement,
             Environment environment,
+            int copies,
             BooleanSupplier allUnderstand) {
         this.self = self;
         this.agreement = agreement;
         this.environment = environment;
+        this.copies = copies;
         this.allUnderstand = allUnderstand;
         agreement.follow(_ -> agreed());
     }
 
-    /**
-     * This node has this disk from now on.
-     *
-     * @param id drawn at random when the disk was empty, or found to be an older copy
-     */
+    @Override
     public void diskIs(long id) {
         disk = id;
         pauseNanos = SHORTEST_PAUSE_NANOS;
-        if (!isTrying) {
-            isTrying = true;
-            attempt();
-        }
+        attemptUntilCopiesAreAgreed();
     }
 
-    /** Whether the log has the very disk that this node has. From any thread. */
-    public boolean isRegistered() {
+    @Override
+    public boolean wantStrongKeys() {
+        boolean isPossible = areCopiesAgreed() || allUnderstand.getAsBoolean();
+        isWanted |= isPossible;
+        attempt();
+        return isPossible;
+    }
+
+    /** Whether the log has the very disk that this node has. */
+    boolean isRegistered() {
         Long mine = disk;
         AgreedState state = agreement.state();
-        Disk agreed = state == null ? null : state.disks().get(self);
+        Disk agreed = state == null ? null : state.strong().disks().get(self);
         return mine != null && agreed != null && agreed.id() == mine;
     }
 
-    /**
-     * An attempt that was given up may take effect late, and put back the disk of before. The pause
-     * goes on growing then, so that two nodes of one name do not end epoch after epoch.
-     */
-    private void agreed() {
-        if (disk != null && !isTrying && !isRegistered()) {
-            isTrying = true;
-            attemptLater();
+    private boolean areCopiesAgreed() {
+        AgreedState state = agreement.state();
+        return state != null && state.strong().areAgreed();
+    }
+
+    /** The log does not tell when the last member was upgraded, so the node keeps looking. */
+    private void attemptUntilCopiesAreAgreed() {
+        attempt();
+        if (!areCopiesAgreed()) {
+            environment.after(SHORTEST_PAUSE_NANOS, this::attemptUntilCopiesAreAgreed);
         }
+    }
+
+    /** The log is applying a command now, so the next one is proposed in a turn of its own. */
+    private void agreed() {
+        if (due() != null) {
+            environment.after(0, this::attempt);
+        }
+    }
+
+    private @Nullable Command due() {
+        Long mine = disk;
+        AgreedState state = agreement.state();
+        if (mine == null || state == null || !state.membership().states().containsKey(self)) {
+            return null;
+        }
+        if (!state.strong().areAgreed()) {
+            boolean isOwnTask = isWanted || self.equals(agreement.view().leader());
+            return isOwnTask && allUnderstand.getAsBoolean()
+                    ? new Command.SetStrongCopies(copies)
+                    : null;
+        }
+        boolean isNeeded = isWanted || state.strong().areInUse();
+        return isNeeded && !isRegistered() ? new Command.SetDisk(self, mine) : null;
     }
 
     private void attempt() {
-        Long mine = disk;
-        if (mine == null || isRegistered()) {
-            isTrying = false;
-        } else if (mayPropose()) {
-            agreement.propose(new Command.SetDisk(self, mine), PATIENCE_NANOS, _ -> attemptLater());
-        } else {
-            attemptLater();
+        Command command = due();
+        if (command != null && !command.equals(attempted)) {
+            attempted = command;
+            agreement.propose(command, PATIENCE_NANOS, _ -> attemptLater());
         }
     }
 
-    /**
-     * Once the log has any disk, all members understand it, since no older program can join. So a
-     * member that is down, and has told nothing of itself, keeps nobody from registering.
-     */
-    private boolean mayPropose() {
-        AgreedState state = agreement.state();
-        return state != null
-                && state.membership().states().containsKey(self)
-                && (!state.disks().isEmpty() || allUnderstand.getAsBoolean());
-    }
-
-    /** Looks again, whatever has come of the attempt. */
+    /** The pause grows, so that two nodes of one name do not end epoch after epoch. */
     private void attemptLater() {
         long jitterNanos = environment.random().nextLong(pauseNanos);
-        environment.after(pauseNanos + jitterNanos, this::attempt);
+        environment.after(
+                pauseNanos + jitterNanos,
+                () -> {
+                    attempted = null;
+                    attempt();
+                });
         pauseNanos = Math.min(2 * pauseNanos, LONGEST_PAUSE_NANOS);
     }
 }

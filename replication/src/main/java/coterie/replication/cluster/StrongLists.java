@@ -4,10 +4,9 @@ import coterie.replication.agreed.AgreedState;
 import coterie.replication.message.TransferStatus;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
-import coterie.ring.PartitionId;
+import coterie.ring.PreferenceList;
 import coterie.ring.Ring;
 import coterie.ring.Undertaking;
-import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -19,9 +18,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class StrongLists {
 
-    /** So many primaries has each strong key. */
-    static final int COPIES = 3;
-
     private StrongLists() {}
 
     /**
@@ -29,23 +25,25 @@ final class StrongLists {
      */
     static boolean areLearned(AgreedState agreed, Map<NodeId, TransferStatus> transfers) {
         Undertaking change = agreed.membership().undertaking();
-        if (change == null || change.isCancelled()) {
+        if (change == null || change.isCancelled() || !agreed.strong().areInUse()) {
             return true;
         }
+        int copies = agreed.strong().copies();
         Ring present = agreed.membership().ring();
-        Predicate<NodeId> takesPart = member -> agreed.disks().containsKey(member);
+        Predicate<NodeId> takesPart = member -> agreed.strong().disks().containsKey(member);
         Predicate<NodeId> hasLearned =
                 takesPart.and(member -> isDone(transfers.get(member), agreed.membership().epoch()));
         return present.partitioner().all().stream()
                 .allMatch(partition ->
-                        !isMajority(present, partition, takesPart)
-                                || isMajority(change.next(), partition, hasLearned));
+                        !isMajority(present.preferenceList(partition, copies), takesPart)
+                                || isMajority(
+                                        change.next().preferenceList(partition, copies),
+                                        hasLearned));
     }
 
     /** Where it is none that takes part by the present ring, nothing was ever chosen. */
-    private static boolean isMajority(Ring ring, PartitionId partition, Predicate<NodeId> which) {
-        List<NodeId> list = ring.preferenceList(partition, COPIES).primaries();
-        return list.stream().filter(which).count() > list.size() / 2;
+    private static boolean isMajority(PreferenceList list, Predicate<NodeId> which) {
+        return list.primaries().stream().filter(which).count() > list.n() / 2;
     }
 
     private static boolean isDone(@Nullable TransferStatus told, Epoch epoch) {

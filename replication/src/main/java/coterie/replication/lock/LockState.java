@@ -1,5 +1,6 @@
 package coterie.replication.lock;
 
+import coterie.replication.api.Failure;
 import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
@@ -46,5 +47,10 @@ record LockState(long token, boolean isHeld, String owner, Duration ttl, long at
         Duration ttl = Duration.ofMillis(in.varint());
         long attempt = in.u64();
         return new LockState(token, isHeld, in.text(), ttl, attempt);
+    }
+
+    /** What a client is told of a lock that cannot be decoded. */
+    static Failure unreadable(MalformedException e) {
+        return new Failure.NotReady("a lock that this node cannot read: " + e.getMessage());
     }
 }

@@ -119,15 +119,15 @@ public final class Locks {
                     try {
                         go(found.version(), LockState.decode(found.content()));
                     } catch (MalformedException e) {
-                        String reason = "a lock that this node cannot read: " + e.getMessage();
-                        end(new LockOutcome.Failed(new Failure.NotReady(reason)));
+                        end(new LockOutcome.Failed(LockState.unreadable(e)));
                     }
                 }
                 case StrongOutcome.Absent _ -> go(null, null);
                 case Failure failure -> failed(failure);
                 case StrongOutcome.Changed _,
                         StrongOutcome.ConditionFailed _,
-                        StrongOutcome.Fenced _ ->
+                        StrongOutcome.Fenced _,
+                        StrongOutcome.IdInUse _ ->
                         throw new IllegalStateException("a read ended in " + outcome);
             }
         }
@@ -170,7 +170,10 @@ public final class Locks {
                     }
                     failed(failure);
                 }
-                case StrongOutcome.Found _, StrongOutcome.Absent _, StrongOutcome.Fenced _ ->
+                case StrongOutcome.Found _,
+                        StrongOutcome.Absent _,
+                        StrongOutcome.Fenced _,
+                        StrongOutcome.IdInUse _ ->
                         throw new IllegalStateException("a write ended in " + outcome);
             }
         }

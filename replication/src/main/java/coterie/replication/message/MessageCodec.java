@@ -118,6 +118,8 @@ public final class MessageCodec {
             case RegisterRequest.Fetch.KIND -> RegisterRequest.Fetch.decode(id, epoch, in);
             case RegisterRequest.ListRegisters.KIND ->
                     new RegisterRequest.ListRegisters(Request.ListKeys.decode(id, epoch, in));
+            case RegisterRequest.Compare.KIND -> RegisterRequest.Compare.decode(id, epoch, in);
+            case RegisterReply.Behind.KIND -> RegisterReply.Behind.decode(id, epoch, in);
             case RegisterReply.Listed.KIND -> RegisterReply.Listed.decode(id, epoch, in);
             case RegisterReply.Registers.KIND -> RegisterReply.Registers.decode(id, epoch, in);
             case RegisterReply.Said.KIND -> RegisterReply.Said.decode(id, epoch, in);

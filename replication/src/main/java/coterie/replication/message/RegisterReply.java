@@ -179,4 +179,34 @@ public sealed interface RegisterReply extends Reply {
             return new Listed(id, epoch, entries, hasMore);
         }
     }
+
+    /** The keys of which the replica holds a lower ballot than it was told. */
+    record Behind(long id, Epoch epoch, List<Key> keys) implements RegisterReply {
+
+        static final int KIND = 0xB4;
+
+        private static final int LEAST_KEY_BYTES = 4;
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.varint(keys.size());
+            keys.forEach(key -> Fields.putKey(out, key));
+        }
+
+        static Behind decode(long id, Epoch epoch, Input in) throws MalformedException {
+            int count =
+                    Fields.atMost(
+                            RegisterRequest.MAX_REGISTERS, in.count(LEAST_KEY_BYTES), "registers");
+            List<Key> keys = new ArrayList<>(count);
+            for (int i = 0; i < count; i++) {
+                keys.add(Fields.key(in));
+            }
+            return new Behind(id, epoch, keys);
+        }
+    }
 }

@@ -1,6 +1,7 @@
 package coterie.replication.message;
 
 import coterie.replication.api.StrongRequest.Change;
+import coterie.replication.register.Ballot;
 import coterie.replication.register.Fence;
 import coterie.replication.register.Question;
 import coterie.replication.register.QuestionCodec;
@@ -12,6 +13,8 @@ import coterie.ring.Partitioner;
 import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface RegisterRequest<R extends RegisterReply> extends Request<R> {
 
-    /** The most registers of one {@link Fetch} or {@link ListRegisters}. */
+    /** The most registers of one {@link Fetch}, {@link Compare} or {@link ListRegisters}. */
     int MAX_REGISTERS = 512;
 
     /** After so many bytes of values such a page ends, but for its first register. */
@@ -121,8 +124,9 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
      * Answered by {@link RegisterReply.Registers}; refused by who does not know it all itself.
      *
      * @param after the last key of the page before, or null
+     * @param salvages whether whatever is left is wanted, since an operator has accepted a loss
      */
-    record Fetch(long id, Epoch epoch, PartitionId partition, @Nullable Key after)
+    record Fetch(long id, Epoch epoch, PartitionId partition, @Nullable Key after, boolean salvages)
             implements RegisterRequest<RegisterReply.Registers> {
 
         static final int KIND = 0x22;
@@ -146,10 +150,11 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
         public void encode(Output out) {
             out.u16(partition.value());
             Fields.putOptionalKey(out, after);
+            out.u8(salvages ? 1 : 0);
         }
 
         static Fetch decode(long id, Epoch epoch, Input in) throws MalformedException {
-            return new Fetch(id, epoch, Fields.partition(in), Fields.optionalKey(in));
+            return new Fetch(id, epoch, Fields.partition(in), Fields.optionalKey(in), in.u8() != 0);
         }
     }
 
@@ -192,6 +197,52 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
         @Override
         public void encode(Output out) {
             keys.encode(out);
+        }
+    }
+
+    /**
+     * Tells a replica which ballots the sender holds. Answered by {@link RegisterReply.Behind}.
+     *
+     * @param ballots of the states of some keys of the partition
+     */
+    record Compare(long id, Epoch epoch, PartitionId partition, SortedMap<Key, Ballot> ballots)
+            implements RegisterRequest<RegisterReply.Behind> {
+
+        static final int KIND = 0x24;
+
+        @Override
+        public PartitionId partition(Partitioner partitioner) {
+            return partition;
+        }
+
+        @Override
+        public Class<RegisterReply.Behind> replyType() {
+            return RegisterReply.Behind.class;
+        }
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.u16(partition.value());
+            out.varint(ballots.size());
+            ballots.forEach((key, ballot) -> {
+                Fields.putKey(out, key);
+                RegisterCodec.encode(out, ballot);
+            });
+        }
+
+        static Compare decode(long id, Epoch epoch, Input in) throws MalformedException {
+            PartitionId partition = Fields.partition(in);
+            int count = Fields.atMost(MAX_REGISTERS, in.count(Long.BYTES), "registers");
+            SortedMap<Key, Ballot> ballots = new TreeMap<>();
+            for (int i = 0; i < count; i++) {
+                ballots.put(Fields.key(in), RegisterCodec.decodeBallot(in));
+            }
+            return new Compare(id, epoch, partition, ballots);
         }
     }
 }

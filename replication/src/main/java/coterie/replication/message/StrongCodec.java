@@ -14,6 +14,7 @@ import coterie.storage.codec.VersionCodec;
 import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The bytes of a client's request to a strong key, and of its outcome, between two nodes. */
@@ -30,6 +31,7 @@ final class StrongCodec {
     private static final int CONDITION_FAILED = 3;
     private static final int FAILED = 4;
     private static final int FENCED = 5;
+    private static final int ID_IN_USE = 6;
 
     private static final int PRESENT = 1;
 
@@ -50,6 +52,7 @@ final class StrongCodec {
         }
         Content content = change.content();
         VersionCodec.encode(out, content == null ? Tombstone.TOMBSTONE : content);
+        out.text(Objects.requireNonNullElse(change.requestId(), ""));
     }
 
     static @Nullable Change decodeChange(Input in) throws MalformedException {
@@ -66,7 +69,11 @@ final class StrongCodec {
             return null;
         }
         Value value = VersionCodec.decodeValue(in);
-        return new Change(condition, value instanceof Content content ? content : null);
+        String id = in.text();
+        return new Change(
+                condition,
+                value instanceof Content content ? content : null,
+                id.isEmpty() ? null : id);
     }
 
     static void encode(Output out, StrongOutcome outcome) {
@@ -77,6 +84,7 @@ final class StrongCodec {
                 VersionCodec.encode(out, content);
             }
             case StrongOutcome.Absent _ -> out.u8(ABSENT);
+            case StrongOutcome.IdInUse _ -> out.u8(ID_IN_USE);
             case StrongOutcome.Changed(Version version) -> encode(out, CHANGED, version);
             case StrongOutcome.ConditionFailed(Version present) ->
                     encode(out, CONDITION_FAILED, present);
@@ -110,6 +118,7 @@ final class StrongCodec {
                 throw new MalformedException("a tombstone that was found");
             }
             case ABSENT -> StrongOutcome.Absent.ABSENT;
+            case ID_IN_USE -> StrongOutcome.IdInUse.ID_IN_USE;
             case CHANGED -> new StrongOutcome.Changed(decodeVersion(in));
             case CONDITION_FAILED -> new StrongOutcome.ConditionFailed(decodeVersion(in));
             case FAILED -> OutcomeCodec.decode(in) instanceof Failure failure ? failure : null;

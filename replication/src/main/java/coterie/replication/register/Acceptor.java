@@ -53,13 +53,23 @@ public final class Acceptor {
     /** Answers, and becomes what is to be stored. */
     public Answer answer(Question question) {
         return switch (question) {
-            case Question.Read _ -> known(held());
+            case Question.Read.READ -> known(held());
+            case Question.Read.OUTLINE -> known(held()).outline();
             case Question.Prepare(Ballot ballot) -> promise(held(), ballot);
             case Question.Accept accept -> vote(held(), accept);
             case Question.Copy(Ballot ballot, State state) -> hear(held(), ballot, state);
             case Question.Hold(Ballot ballot) -> new Answer.Holds(holds(ballot));
             case Question.Drop(Ballot ballot) -> drop(ballot);
         };
+    }
+
+    /** An operator has accepted that its last vote is lost: it goes on from the newest copy. */
+    public void salvage(Question.Copy newest) {
+        Register held = held();
+        if (held.knowledge() == Knowledge.DAMAGED) {
+            Ballot promised = Ballot.max(held.promised(), newest.ballot());
+            store(held, promised, newest.ballot(), false, Knowledge.WHOLE, newest.state());
+        }
     }
 
     /** Where nothing is stored, the partition's floor is promised. */

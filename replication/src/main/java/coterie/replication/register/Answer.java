@@ -11,7 +11,12 @@ public sealed interface Answer {
      * @param whole whether it knows all that it ever voted for; if not, it counts in no quorum of
      *     those who are asked what was chosen
      */
-    record Known(Ballot ballot, boolean voted, boolean whole, State state) implements Answer {}
+    record Known(Ballot ballot, boolean voted, boolean whole, State state) implements Answer {
+
+        Known outline() {
+            return new Known(ballot, voted, whole, state.outline());
+        }
+    }
 
     /**
      * It has voted.

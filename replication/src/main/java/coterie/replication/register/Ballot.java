@@ -1,7 +1,5 @@
 package coterie.replication.register;
 
-import java.util.Comparator;
-
 /**
  * The number of a proposal. There is one state for each, ever.
  *
@@ -17,11 +15,6 @@ public record Ballot(long epoch, long round, long life) implements Comparable<Ba
 
     /** Below every other: that of a register which nobody has written. */
     public static final Ballot NONE = new Ballot(0, 0, 0);
-
-    private static final Comparator<Ballot> ORDER =
-            Comparator.comparingLong(Ballot::epoch)
-                    .thenComparingLong(Ballot::round)
-                    .thenComparingLong(Ballot::life);
 
     /**
      * @throws IllegalArgumentException where a part is negative
@@ -42,7 +35,7 @@ public record Ballot(long epoch, long round, long life) implements Comparable<Ba
         return new Ballot(epoch, round + rounds, 0);
     }
 
-    boolean isAbove(Ballot other) {
+    public boolean isAbove(Ballot other) {
         return compareTo(other) > 0;
     }
 
@@ -52,7 +45,12 @@ public record Ballot(long epoch, long round, long life) implements Comparable<Ba
 
     @Override
     public int compareTo(Ballot other) {
-        return ORDER.compare(this, other);
+        if (epoch != other.epoch) {
+            return Long.compare(epoch, other.epoch);
+        }
+        return round != other.round
+                ? Long.compare(round, other.round)
+                : Long.compare(life, other.life);
     }
 
     @Override

@@ -29,6 +29,11 @@ public record Electorate(List<List<NodeId>> lists) {
         return new ArrayList<>(members);
     }
 
+    /** How many are a majority of the present list. */
+    public int majority() {
+        return lists.getFirst().size() / 2 + 1;
+    }
+
     /** Whether these are a quorum. */
     public boolean isQuorum(Predicate<NodeId> counted) {
         return isQuorum(counted, counted);

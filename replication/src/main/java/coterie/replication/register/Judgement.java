@@ -2,6 +2,7 @@ package coterie.replication.register;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What some proposals, one after the other, make of a state.
@@ -9,66 +10,127 @@ import java.util.List;
  * <p>A token is recorded before anything else is looked at, also by a read, and by a write whose
  * condition fails: whoever has learned what the key holds may count on it that no lower token
  * changes that. Nothing is lost where it is recorded twice, or for a client that has given up.
- *
- * @param after the state that they leave
- * @param isChange whether that is another one than before
- * @param outcomes what each is to be told, once that state is chosen
- * @param effects those whose writes are in it, and were not in the state before
  */
-record Judgement(State after, boolean isChange, List<Outcome> outcomes, List<Proposal> effects) {
+final class Judgement {
 
-    static Judgement of(List<Proposal> proposals, State before, Ballot ballot) {
-        State state = before;
-        List<Outcome> outcomes = new ArrayList<>(proposals.size());
-        List<Proposal> effects = new ArrayList<>(proposals.size());
-        for (Proposal proposal : proposals) {
-            state = state.touched(proposal.wish().fence());
-            Outcome outcome = judge(proposal, state);
-            outcomes.add(outcome);
-            if (outcome instanceof Outcome.Written(Version version)
-                    && version != null
-                    && !state.memory().has(version)
-                    && proposal.wish() instanceof Wish.Write write) {
-                effects.add(proposal);
-                state = state.written(version, write.content(), ballot);
-            }
-        }
-        return new Judgement(state, !state.equals(before), outcomes, effects);
+    private final State before;
+    private final Ballot ballot;
+    private final List<Outcome> outcomes = new ArrayList<>();
+    private final List<Proposal> effects = new ArrayList<>();
+    private State state;
+    private boolean isRewrite;
+    private boolean showsOutline;
+
+    private Judgement(State before, Ballot ballot) {
+        this.before = before;
+        this.state = before;
+        this.ballot = ballot;
     }
 
-    /**
-     * A write that was sent before, and is not among those that the register remembers, has not
-     * taken effect only if the register remembers all writes since.
-     */
-    private static Outcome judge(Proposal proposal, State state) {
+    static Judgement of(List<Proposal> proposals, State before, Ballot ballot) {
+        Judgement judgement = new Judgement(before, ballot);
+        proposals.forEach(proposal -> judgement.outcomes.add(judgement.judge(proposal)));
+        return judgement;
+    }
+
+    private Outcome judge(Proposal proposal) {
         Wish wish = proposal.wish();
-        if (wish instanceof Wish.Write write && state.memory().has(write.version())) {
-            return new Outcome.Written(write.version());
-        }
-        Ballot sentIn = proposal.sentIn();
-        if (sentIn != null && !sentIn.isAbove(state.memory().forgotten())) {
-            return Outcome.Unknown.UNKNOWN;
+        state = state.touched(wish.fence());
+        Outcome earlier =
+                wish instanceof Wish.Write write ? earlier(write, proposal.sentIn()) : null;
+        if (earlier != null) {
+            return earlier;
         }
         Fence guard = state.against(wish.fence());
         if (guard != null) {
             return new Outcome.Fenced(guard);
         }
         return switch (wish) {
-            case Wish.Read _ -> new Outcome.Found(state);
-            case Wish.Write write -> judge(write, state);
+            case Wish.Read _ -> {
+                showsOutline |= state.lacksValue();
+                yield new Outcome.Found(state);
+            }
+            case Wish.Write write -> apply(proposal, write);
+            case Wish.Rewrite rewrite -> {
+                isRewrite = true;
+                state = state.with(rewrite.receipts().apply(state.receipts()));
+                yield new Outcome.Written(null);
+            }
         };
     }
 
-    private static Outcome judge(Wish.Write write, State state) {
-        if (!write.condition().holds(state)) {
-            return new Outcome.ConditionFailed(state);
+    /**
+     * Null where the write has surely not taken effect. One that was sent before, and is not among
+     * those that the register remembers, has not only if the register remembers all writes since.
+     */
+    private @Nullable Outcome earlier(Wish.Write write, @Nullable Ballot sentIn) {
+        if (state.memory().has(write.version())) {
+            return new Outcome.Written(write.version());
         }
-        boolean deletesNothing = write.content() == null && !state.isPresent();
-        return new Outcome.Written(deletesNothing ? null : write.version());
+        if (sentIn != null && !sentIn.isAbove(state.memory().forgotten())) {
+            return Outcome.Unknown.UNKNOWN;
+        }
+        Wish.Once once = write.once();
+        return once == null ? null : byReceipts(once);
+    }
+
+    private @Nullable Outcome byReceipts(Wish.Once once) {
+        Outcome first = state.receipts().answerTo(once.id());
+        if (first != null) {
+            return first;
+        }
+        // The receipts of this round are not shown, since more of its ballot may follow.
+        Receipts seen = before.receipts();
+        boolean mayBeArchived = state.receipts().archived().isAbove(once.checked());
+        boolean areMany = once.checked().equals(Ballot.NONE) ? seen.areDue() : seen.areFull();
+        return mayBeArchived || areMany ? new Outcome.AskArchive(seen) : null;
+    }
+
+    private Outcome apply(Proposal proposal, Wish.Write write) {
+        boolean holds = write.condition().holds(state);
+        Version named = state.isPresent() ? state.version() : null;
+        if (holds && (write.content() != null || state.isPresent())) {
+            named = write.version();
+            effects.add(proposal);
+            state = state.written(named, write.content(), ballot);
+        }
+        Wish.Once once = write.once();
+        if (once != null) {
+            state =
+                    state.with(
+                            state.receipts()
+                                    .plus(new Receipts.Receipt(once.id(), ballot, holds, named)));
+        }
+        return holds ? new Outcome.Written(named) : new Outcome.ConditionFailed(named);
+    }
+
+    /** The state that they leave. */
+    State after() {
+        return state;
+    }
+
+    /** Whether that has to be voted for. */
+    boolean isChange() {
+        return isRewrite || !effects.isEmpty() || !state.equals(before);
+    }
+
+    /** What each is to be told, once that state is chosen. */
+    List<Outcome> outcomes() {
+        return outcomes;
+    }
+
+    /** Those whose writes are in it, and were not in the state before. */
+    List<Proposal> effects() {
+        return effects;
+    }
+
+    /** Whether they began from an outline, and need the value that it leaves out. */
+    boolean lacksValue() {
+        return showsOutline || state.lacksValue();
     }
 
     /** Whether all of it can be told of a state that is chosen, without another one. */
     boolean changesNothing(List<Proposal> proposals) {
-        return !isChange && proposals.stream().allMatch(proposal -> proposal.sentIn() == null);
+        return !isChange() && proposals.stream().allMatch(proposal -> proposal.sentIn() == null);
     }
 }

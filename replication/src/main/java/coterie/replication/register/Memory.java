@@ -7,12 +7,12 @@ import java.util.List;
  * The last writes of a register, by which a proposer that heard no votes finds out whether its
  * write has taken effect.
  *
- * @param runs the oldest first, at most {@value #MOST_RUNS}
+ * @param runs the oldest first
  * @param forgotten the highest ballot of a write that is not among them any more
  */
 public record Memory(List<Run> runs, Ballot forgotten) {
 
-    /** So many rounds by different proposers are remembered at least. */
+    /** So many runs are remembered, and all of the last round. */
     static final int MOST_RUNS = 4;
 
     /** Writes that one proposer made in one ballot, with neighbouring numbers. */
@@ -54,9 +54,10 @@ public record Memory(List<Run> runs, Ballot forgotten) {
             return new Memory(more, forgotten);
         }
         more.add(new Run(ballot, version.life(), version.number(), version.number()));
-        if (more.size() <= MOST_RUNS) {
-            return new Memory(more, forgotten);
+        Ballot gone = forgotten;
+        while (more.size() > MOST_RUNS && !more.getFirst().ballot().equals(ballot)) {
+            gone = Ballot.max(gone, more.removeFirst().ballot());
         }
-        return new Memory(more, Ballot.max(forgotten, more.removeFirst().ballot()));
+        return new Memory(more, gone);
     }
 }

@@ -15,8 +15,24 @@ public sealed interface Outcome {
      */
     record Written(@Nullable Version version) implements Outcome {}
 
-    /** The condition did not hold at one moment between the request and this. */
-    record ConditionFailed(State state) implements Outcome {}
+    /**
+     * The condition did not hold at one moment between the request and this.
+     *
+     * @param present the version of the value that was there, or null
+     */
+    record ConditionFailed(@Nullable Version present) implements Outcome {}
+
+    /** Another write has had this request id; nothing was changed. */
+    enum IdInUse implements Outcome {
+        ID_IN_USE
+    }
+
+    /**
+     * Nothing was changed: the write's receipt may be in the archive, or some should go there.
+     *
+     * @param seen all receipts up to their latest ballot
+     */
+    record AskArchive(Receipts seen) implements Outcome {}
 
     /**
      * The key is guarded, by a higher token or by another lock, and the request changed nothing.

@@ -27,27 +27,26 @@ public record PartitionState(
         MEMBER
     }
 
-    /** Where there are no strong keys yet, so that there is nothing to learn. */
+    /** Of a node that has never voted: as a member it has no vote to remember, and is whole. */
     public static PartitionState founding(long epoch, Part part) {
-        return new PartitionState(
-                epoch, part, epoch, part == Part.MEMBER, Ballot.NONE, Ballot.NONE);
+        Ballot start = Ballot.startOf(epoch);
+        return new PartitionState(epoch, part, epoch, part == Part.MEMBER, start, start);
     }
 
     /**
      * The same in a later epoch. Whoever comes into a list begins with nothing, and so does one
-     * that has a new disk, or has slept through an epoch and cannot tell whether it was in all
-     * lists meanwhile. Nobody who goes by the epoch holds it to what it promised before.
+     * that has a new disk. Nobody who goes by the epoch holds it to what it promised before.
      *
-     * @param hasNewDisk whether its disk is another one since its last epoch
+     * @param hasKept whether it has been in a list, on this disk, in all epochs since its last
      */
-    public PartitionState comeTo(long next, Part now, boolean hasNewDisk) {
+    public PartitionState comeTo(long next, Part now, boolean hasKept) {
         if (next <= epoch) {
             return this;
         }
         if (now == Part.NONE) {
             return new PartitionState(next, now, since, false, floor, high);
         }
-        boolean stays = next == epoch + 1 && part != Part.NONE && !hasNewDisk;
+        boolean stays = part != Part.NONE && hasKept;
         Ballot start = Ballot.startOf(next);
         return stays
                 ? new PartitionState(next, now, since, whole, floor, high)

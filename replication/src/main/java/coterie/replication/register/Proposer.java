@@ -45,7 +45,7 @@ public class Proposer {
     }
 
     /** What was chosen last, and a ballot that a majority has promised since. */
-    record Chosen(Ballot next, State state) {}
+    public record Chosen(Ballot next, State state) {}
 
     private enum Phase {
         IDLE,
@@ -218,6 +218,8 @@ public class Proposer {
             List<Proposal> looking = round;
             round = List.of();
             looking.forEach(port::look);
+        } else if (judged.lacksValue()) {
+            prepare();
         } else {
             accept(judged);
         }
@@ -271,11 +273,6 @@ public class Proposer {
         return phase != Phase.IDLE;
     }
 
-    /** Whether nothing waits for this. */
-    public boolean isIdle() {
-        return phase == Phase.IDLE && waiting.isEmpty();
-    }
-
     /** Whether answers to this question may still bring the round to its end. */
     public boolean isAsking(Question question) {
         return switch (question) {
@@ -312,9 +309,18 @@ public class Proposer {
         beginAgain();
     }
 
-    /** What was chosen last, as far as it is kept for the next round, or null. */
-    public @Nullable State known() {
+    /**
+     * Gives away what spares the next round its first phase, or null. The value is left out, since
+     * the next write replaces it; and this proposer forgets the ballot, since it may be used once.
+     */
+    public @Nullable Chosen suspend() {
         Chosen known = chosen;
-        return known == null ? null : known.state();
+        chosen = null;
+        return known == null ? null : new Chosen(known.next(), known.state().outline());
+    }
+
+    /** Goes on from what {@link #suspend} gave away, before the first proposal. */
+    public void resume(Chosen known) {
+        chosen = known;
     }
 }

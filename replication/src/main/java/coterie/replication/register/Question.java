@@ -5,7 +5,9 @@ public sealed interface Question {
 
     /** What it holds. */
     enum Read implements Question {
-        READ
+        READ,
+        /** Without the value, which another replica sends. */
+        OUTLINE
     }
 
     /** Phase 1 of a round: to take part in no lower ballot any more, and to say what it holds. */

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * question   u8: 0 read; 1 prepare, a ballot; 2 accept, a ballot, a state, a ballot; 3 copy, a ballot
- *            and a state; 4 hold, a ballot; 5 drop, a ballot
+ *            and a state; 4 hold, a ballot; 5 drop, a ballot; 6 read without the value
  * answer     u8: 0 known, u8 flags: 1 voted, 2 whole, a ballot and a state; 1 voted, u8: 1 where the
  *            next ballot is promised; 2 refused, a ballot; 3 holds, u8: 1 if so
  * </pre>
@@ -23,6 +23,7 @@ public final class QuestionCodec {
     private static final int COPY = 3;
     private static final int HOLD = 4;
     private static final int DROP = 5;
+    private static final int OUTLINE = 6;
 
     private static final int KNOWN = 0;
     private static final int VOTED = 1;
@@ -38,7 +39,8 @@ public final class QuestionCodec {
     /** Writes a question. */
     public static void encode(Output out, Question question) {
         switch (question) {
-            case Question.Read _ -> out.u8(READ);
+            case Question.Read.READ -> out.u8(READ);
+            case Question.Read.OUTLINE -> out.u8(OUTLINE);
             case Question.Prepare(Ballot ballot) -> encode(out, PREPARE, ballot);
             case Question.Accept(Ballot ballot, State state, Ballot next) -> {
                 encode(out, ACCEPT, ballot);
@@ -64,6 +66,7 @@ public final class QuestionCodec {
         int kind = in.u8();
         return switch (kind) {
             case READ -> Question.Read.READ;
+            case OUTLINE -> Question.Read.OUTLINE;
             case PREPARE -> new Question.Prepare(RegisterCodec.decodeBallot(in));
             case ACCEPT ->
                     new Question.Accept(

@@ -42,7 +42,11 @@ public class Reading {
     public Progress answered(NodeId from, Answer.Known known) {
         answers.put(from, known);
         if (known.voted() && isChosen(known.ballot())) {
-            return conclude(known.state());
+            for (Answer.Known one : answers.values()) {
+                if (one.ballot().equals(known.ballot()) && !one.state().lacksValue()) {
+                    return conclude(one.state());
+                }
+            }
         }
         return answers.size() == electorate.members().size() ? Progress.UNSETTLED : Progress.OPEN;
     }

@@ -18,9 +18,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * ballot     varint epoch, varint round, u64 life
- * state      u8 flags: 1 a version follows; the version as u64 life, varint number; the value; the
- *            fence; the memory as a ballot, varint runs, and each as a ballot, u64 life, varint
- *            first and last
+ * state      u8 flags: 1 it has a version, 2 its value is left out, 4 it has receipts; the version
+ *            as u64 life, varint number; the value; the fence; the memory as a ballot, varint runs,
+ *            and each as a ballot, u64 life, varint first and last; the receipts
+ * receipts   a ballot, varint count, and each as u8 flags: 1 it has a version, 2 written; the id as
+ *            three u64; a ballot; the version
  * fence      the lock as a text, which is empty where there is none; varint token after one
  * register   u8 flags: 1 voted, 2 partial, 4 damaged; varint since; promised; ballot; the state
  * partition  u8 flags: 1 whole, 2 coming, 4 a member; varint epoch; varint since; floor; high
@@ -31,6 +33,9 @@ import org.jspecify.annotations.Nullable;
 public final class RegisterCodec {
 
     private static final int HAS_VERSION = 1;
+    private static final int LEFT_OUT = 2;
+    private static final int HAS_RECEIPTS = 4;
+    private static final int WRITTEN = 2;
     private static final int VOTED = 1;
     private static final int PARTIAL = 2;
     private static final int DAMAGED = 4;
@@ -95,12 +100,18 @@ public final class RegisterCodec {
     /** Writes a state. */
     public static void encode(Output out, State state) {
         Version version = state.version();
-        out.u8(version == null ? 0 : HAS_VERSION);
+        boolean hasReceipts = !state.receipts().equals(Receipts.NONE);
+        out.u8(
+                (version == null ? 0 : HAS_VERSION)
+                        | (state.lacksValue() ? LEFT_OUT : 0)
+                        | (hasReceipts ? HAS_RECEIPTS : 0));
         if (version != null) {
             encode(out, version);
         }
         Content content = state.content();
-        VersionCodec.encode(out, content == null ? Tombstone.TOMBSTONE : content);
+        if (!state.lacksValue()) {
+            VersionCodec.encode(out, content == null ? Tombstone.TOMBSTONE : content);
+        }
         encode(out, state.fence());
         Memory memory = state.memory();
         encode(out, memory.forgotten());
@@ -111,12 +122,45 @@ public final class RegisterCodec {
             out.varint(run.first());
             out.varint(run.last());
         }
+        if (hasReceipts) {
+            encode(out, state.receipts());
+        }
+    }
+
+    private static void encode(Output out, Receipts receipts) {
+        encode(out, receipts.archived());
+        out.varint(receipts.kept().size());
+        for (Receipts.Receipt receipt : receipts.kept()) {
+            Version version = receipt.version();
+            out.u8((version == null ? 0 : HAS_VERSION) | (receipt.isWritten() ? WRITTEN : 0));
+            out.u64(receipt.id().high());
+            out.u64(receipt.id().low());
+            out.u64(receipt.id().digest());
+            encode(out, receipt.ballot());
+            if (version != null) {
+                encode(out, version);
+            }
+        }
+    }
+
+    private static Receipts decodeReceipts(Input in) throws MalformedException {
+        Ballot archived = decodeBallot(in);
+        List<Receipts.Receipt> kept = new ArrayList<>();
+        for (int left = in.count(3 * Long.BYTES); left > 0; left--) {
+            int flags = in.u8();
+            RequestId id = new RequestId(in.u64(), in.u64(), in.u64());
+            Ballot ballot = decodeBallot(in);
+            Version version = (flags & HAS_VERSION) != 0 ? decodeVersion(in) : null;
+            kept.add(new Receipts.Receipt(id, ballot, (flags & WRITTEN) != 0, version));
+        }
+        return new Receipts(kept, archived);
     }
 
     /** Reads one. */
     public static State decodeState(Input in) throws MalformedException {
-        Version version = (in.u8() & HAS_VERSION) != 0 ? decodeVersion(in) : null;
-        Value value = VersionCodec.decodeValue(in);
+        int flags = in.u8();
+        Version version = (flags & HAS_VERSION) != 0 ? decodeVersion(in) : null;
+        Value value = (flags & LEFT_OUT) != 0 ? State.LEFT_OUT : VersionCodec.decodeValue(in);
         Fence fence = decodeFence(in);
         Ballot forgotten = decodeBallot(in);
         int count = in.count(LEAST_RUN_BYTES);
@@ -125,12 +169,12 @@ public final class RegisterCodec {
             runs.add(new Memory.Run(decodeBallot(in), in.u64(), in.varint(), in.varint()));
         }
         Content content = value instanceof Content there ? there : null;
-        return new State(version, content, fence, new Memory(runs, forgotten));
+        Receipts receipts = (flags & HAS_RECEIPTS) != 0 ? decodeReceipts(in) : Receipts.NONE;
+        return new State(version, content, fence, new Memory(runs, forgotten), receipts);
     }
 
-    /** The content of a key's cell. */
-    public static byte[] encode(Register register) {
-        Output out = new Output();
+    /** Writes a register. */
+    public static void encode(Output out, Register register) {
         int knowledge =
                 switch (register.knowledge()) {
                     case WHOLE -> 0;
@@ -142,12 +186,10 @@ public final class RegisterCodec {
         encode(out, register.promised());
         encode(out, register.ballot());
         encode(out, register.state());
-        return out.toBytes();
     }
 
     /** Reads it. */
-    public static Register decodeRegister(byte[] content) throws MalformedException {
-        Input in = new Input(content);
+    public static Register decodeRegister(Input in) throws MalformedException {
         int flags = in.u8();
         Knowledge knowledge =
                 (flags & DAMAGED) != 0

@@ -11,12 +11,26 @@ import org.jspecify.annotations.Nullable;
  * @param fence the highest token that has touched the key, or null where none has; one lock guards
  *     it, for ever
  * @param memory the last writes
+ * @param receipts the answers to the last writes that had a request id
  */
 public record State(
         @Nullable Version version,
         @Nullable Content content,
         @Nullable Fence fence,
-        Memory memory) {
+        Memory memory,
+        Receipts receipts) {
+
+    /** Stands for the value in an outline; no header can carry its type, so no client stores it. */
+    static final Content LEFT_OUT = new Content("\0", new byte[0]);
+
+    /** One without receipts. */
+    public State(
+            @Nullable Version version,
+            @Nullable Content content,
+            @Nullable Fence fence,
+            Memory memory) {
+        this(version, content, fence, memory, Receipts.NONE);
+    }
 
     /**
      * That of a key which nobody has written, as far as anybody remembers.
@@ -33,7 +47,7 @@ public record State(
     }
 
     /** Whether nothing is lost with it, once all have voted for it: a token is to be kept. */
-    boolean mayBeForgotten() {
+    public boolean mayBeForgotten() {
         return !isPresent() && fence == null;
     }
 
@@ -48,10 +62,23 @@ public record State(
     /** The same, or with a higher token. What is there keeps its version. */
     State touched(@Nullable Fence by) {
         boolean isNew = by != null && !by.equals(fence) && against(by) == null;
-        return isNew ? new State(version, content, by, memory) : this;
+        return isNew ? new State(version, content, by, memory, receipts) : this;
     }
 
     State written(Version by, @Nullable Content next, Ballot ballot) {
-        return new State(by, next, fence, memory.plus(by, ballot));
+        return new State(by, next, fence, memory.plus(by, ballot), receipts);
+    }
+
+    State with(Receipts others) {
+        return new State(version, content, fence, memory, others);
+    }
+
+    /** All of it but the value, which is enough to judge a write or to confirm a read. */
+    State outline() {
+        return isPresent() ? new State(version, LEFT_OUT, fence, memory, receipts) : this;
+    }
+
+    boolean lacksValue() {
+        return LEFT_OUT.equals(content);
     }
 }

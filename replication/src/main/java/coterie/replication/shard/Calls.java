@@ -6,6 +6,7 @@ import coterie.replication.message.RegisterRequest;
 import coterie.replication.message.RepairRequest;
 import coterie.replication.message.Reply;
 import coterie.replication.message.Request;
+import coterie.replication.register.Question;
 import coterie.ring.NodeId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -64,7 +65,7 @@ public final class Calls {
     }
 
     private record Call<R extends Reply>(
-            NodeId to, Class<R> replyType, Asker<R> asker, long sinceNanos) {
+            NodeId to, Class<R> replyType, Asker<R> asker, long sinceNanos, boolean isRead) {
 
         void answer(Reply reply) {
             if (replyType.isInstance(reply)) {
@@ -83,12 +84,19 @@ public final class Calls {
         long id = sequence++ << Message.SHARD_BITS | shard;
         long now = environment.nanos();
         Request<R> request = question.apply(id);
-        open.put(id, new Call<>(to, request.replyType(), asker, now));
+        open.put(id, new Call<>(to, request.replyType(), asker, now, isRead(request)));
         if (isAnsweredAtOnce(request)) {
             latencies.asked(to, now);
         }
         environment.send(to, request);
         return id;
+    }
+
+    /** Reads wait for no sync, so their times tell how near a peer is. */
+    private static boolean isRead(Request<?> request) {
+        return request.replyType() == Reply.HeldReply.class
+                || (request instanceof RegisterRequest.Ask ask
+                        && ask.question() instanceof Question.Read);
     }
 
     /** Others wait for third nodes, or are answered when there is time for them. */
@@ -105,6 +113,7 @@ public final class Calls {
                     Request.ForwardWrite _,
                     RegisterRequest.Propose _,
                     RegisterRequest.Fetch _,
+                    RegisterRequest.Compare _,
                     RepairRequest<?> _ ->
                     false;
         };
@@ -127,7 +136,7 @@ public final class Calls {
             return false;
         }
         open.remove(reply.id());
-        if (reply instanceof Reply.HeldReply) {
+        if (call.isRead() && call.replyType().isInstance(reply)) {
             latencies.observe(from, now - call.sinceNanos());
         }
         call.answer(reply);

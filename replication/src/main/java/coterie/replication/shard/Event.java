@@ -91,5 +91,20 @@ public enum Event {
     /** The ring changed, and a request that had no answer yet began anew by the new one. */
     REPLANNED,
     /** Others remember a later state of this node's folder than it is in. */
-    FOLDER_ROLLED_BACK
+    FOLDER_ROLLED_BACK,
+    /** The replicas of a strong key were asked to vote. */
+    STRONG_ROUND,
+    /** They had to be asked for promises first, which is a second round trip. */
+    STRONG_PREPARE,
+    /** A round came to nothing, and began again. */
+    STRONG_SECOND_ROUND,
+    /** A replica had promised a higher ballot to another proposer. */
+    STRONG_BALLOT_REFUSED,
+    /** A client was told that its change may or may not have taken effect. */
+    STRONG_OUTCOME_UNKNOWN,
+    /** The replicas of a strong key differed, and a read had to go to the key's proposer. */
+    STRONG_READ_PROPOSED,
+    STRONG_KEY_REPAIRED,
+    STRONG_TOMBSTONE_COLLECTED,
+    STRONG_RECEIPTS_ARCHIVED
 }

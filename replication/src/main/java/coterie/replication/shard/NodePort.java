@@ -24,4 +24,7 @@ public interface NodePort {
 
     /** Has all shards know the age of the node's oldest hint. */
     void tellOwnOldestHint();
+
+    /** Has the node look for the id of its disk again, since a partition has lost it. */
+    void findDiskAgain();
 }

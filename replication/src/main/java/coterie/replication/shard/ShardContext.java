@@ -159,6 +159,11 @@ public final class ShardContext {
         node.tellOwnOldestHint();
     }
 
+    /** Has the node look for the id of its disk again. */
+    public void findDiskAgain() {
+        node.findDiskAgain();
+    }
+
     /** Has the node ask the member, which goes by a newer ring, for what is agreed on. */
     public void fetchRing(NodeId from) {
         node.fetchRing(from);

@@ -1,7 +1,6 @@
 package coterie.replication.strong;
 
 import coterie.replication.api.Failure;
-import coterie.replication.api.Failure.ReplicaReport;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
@@ -12,49 +11,64 @@ import coterie.replication.message.Request;
 import coterie.replication.shard.Calls;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.Operation;
+import coterie.replication.shard.ShardContext;
+import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.ring.Target;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
-import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Hands a change to the node that proposes the key's changes. Another one gets it only while nobody
- * has surely begun with it: two proposers of one write could make it take effect twice.
+ * Hands a request to the node that proposes the key's changes. A write without a request id goes to
+ * another one only where the first surely did not begin: two proposers could apply it twice.
  */
 final class HandOver extends Operation implements Calls.Asker<RegisterReply.Settled> {
 
-    /** How long the ring is waited for that another node goes by. */
+    /** How long it waits once all candidates were tried. */
     private static final long PAUSE_NANOS = 20_000_000L;
 
-    /** How long a node is waited for that was not heard of late: so often as long as usual. */
+    /** How long a probe is waited for: so often as long as the node usually takes. */
     private static final int PATIENCE = 4;
 
     private static final long LEAST_PATIENCE_NANOS = 100_000_000L;
 
-    private final StrongCoordinator coordinator;
+    /** After so long a node that has a repeatable request is asked whether it is still there. */
+    private static final long WATCH_NANOS = 250_000_000L;
+
+    /** The proposer gives up earlier by this share of the time, so that its answer arrives. */
+    private static final int ANSWER_SHARE = 20;
+
     private final StrongRequest request;
     private final Deque<NodeId> candidates;
-    private final List<ReplicaReport> reports = new ArrayList<>();
+    private final Map<NodeId, ReplicaState> states = new TreeMap<>();
     private final Consumer<StrongOutcome> listener;
-    private boolean mayHaveBegun;
 
-    /**
-     * @param candidates in the order in which they are to be tried
-     */
+    /** How many nodes were handed the request and have neither answered nor refused. */
+    private int holders;
+
+    /** How many nodes were given up, which voids their timers. */
+    private int attempt;
+
     HandOver(
-            StrongCoordinator coordinator,
+            ShardContext shard,
             StrongRequest request,
-            List<NodeId> candidates,
+            Deque<NodeId> candidates,
             Consumer<StrongOutcome> listener) {
-        super(coordinator.shard(), request.timeoutNanos());
-        this.coordinator = coordinator;
+        super(shard, request.timeoutNanos());
         this.request = request;
-        this.candidates = new ArrayDeque<>(candidates);
+        this.candidates = candidates;
         this.listener = listener;
+    }
+
+    /** Who may propose the key's changes now, in the order in which they are tried. */
+    static Deque<NodeId> candidates(ShardContext shard, Key key) {
+        Deque<NodeId> candidates =
+                new ArrayDeque<>(StrongKeySpace.electorate(shard, key).lists().getFirst());
+        candidates.removeIf(node -> !node.equals(shard.self()) && !shard.isInReach(node));
+        return candidates;
     }
 
     void start() {
@@ -65,52 +79,66 @@ final class HandOver extends Operation implements Calls.Asker<RegisterReply.Sett
     private void tryNext() {
         NodeId next = candidates.poll();
         if (next == null) {
-            after(PAUSE_NANOS, this::startAnew);
+            candidates.addAll(candidates(shard(), request.key()));
+            after(PAUSE_NANOS, this::tryNext);
         } else if (shard().latencies().wasJustHeard(next, shard().environment().nanos())) {
             handTo(next);
         } else {
-            new Probing(next).start();
+            new Probing(next, () -> handTo(next)).start();
         }
     }
 
     private void handTo(NodeId node) {
-        if (ask(node, this::request, this)) {
-            shard().happened(Event.WRITE_FORWARDED);
-            mayHaveBegun = request.change() != null;
-        } else {
+        if (!ask(node, this::request, this)) {
             lose(node, ReplicaState.UNREACHABLE);
+            return;
+        }
+        holders++;
+        states.put(node, ReplicaState.TIMEOUT);
+        shard().happened(Event.WRITE_FORWARDED);
+        if (request.isRepeatable()) {
+            watch(node);
         }
     }
 
+    private void watch(NodeId node) {
+        after(WATCH_NANOS, new Probing(node, () -> watch(node))::start);
+    }
+
     /**
-     * Asks whether a node is there before it is handed anything: what one has that stands still is
-     * waited for in vain. A refusal says that it is, too.
+     * Asks whether a node is there: what one has that stands still is waited for in vain. A refusal
+     * says that it is, too.
      */
     private final class Probing implements Calls.Asker<Reply.Present> {
+
         private final NodeId node;
+        private final Runnable ifThere;
+        private final int ofAttempt = attempt;
         private boolean isOver;
 
-        Probing(NodeId node) {
+        Probing(NodeId node, Runnable ifThere) {
             this.node = node;
+            this.ifThere = ifThere;
         }
 
         void start() {
             PartitionId partition = shard().rings().partitionOf(request.key());
             if (ask(node, id -> new Request.Probe(id, shard().epoch(), partition), this)) {
                 long usual = PATIENCE * shard().latencies().hedgeAfterNanos(node);
-                after(Math.max(LEAST_PATIENCE_NANOS, usual), () -> end(false));
+                // The patience grows with each attempt, or a far node would never be found.
+                after(Math.max(LEAST_PATIENCE_NANOS * (attempt + 1), usual), () -> conclude(false));
             } else {
-                end(false);
+                conclude(false);
             }
         }
 
-        private void end(boolean isThere) {
-            if (isOver) {
+        private void conclude(boolean isThere) {
+            if (isOver || ofAttempt != attempt || hasEnded()) {
                 return;
             }
             isOver = true;
             if (isThere) {
-                handTo(node);
+                ifThere.run();
             } else {
                 lose(node, ReplicaState.UNREACHABLE);
             }
@@ -118,74 +146,78 @@ final class HandOver extends Operation implements Calls.Asker<RegisterReply.Sett
 
         @Override
         public void answered(NodeId from, Reply.Present present) {
-            end(true);
+            conclude(true);
         }
 
         @Override
         public void refused(NodeId from, Reply.Refused refused) {
-            end(true);
+            conclude(true);
         }
 
         @Override
         public void failed(NodeId to, ReplicaState state) {
-            end(false);
+            conclude(false);
         }
     }
 
     private RegisterRequest.Propose request(long id) {
+        int millis = remainingMillis();
         return new RegisterRequest.Propose(
                 id,
                 shard().epoch(),
                 request.key(),
                 request.change(),
                 request.fence(),
-                remainingMillis());
-    }
-
-    /** By who is in reach then, and by the ring in force. */
-    private void startAnew() {
-        long left = remainingNanos();
-        end();
-        coordinator.propose(request.within(left), listener);
+                millis - millis / ANSWER_SHARE);
     }
 
     private void lose(NodeId node, ReplicaState state) {
-        reports.add(new ReplicaReport(Target.primary(node), state));
-        tryNext();
+        attempt++;
+        forgetQuestions();
+        states.put(node, state);
+        if (holders > 0 && !request.isRepeatable()) {
+            finish(notMet());
+        } else {
+            tryNext();
+        }
     }
 
+    /** That this proposer did nothing says nothing of one that was given up before. */
     @Override
     public void answered(NodeId from, RegisterReply.Settled reply) {
-        finish(reply.outcome());
+        holders--;
+        finish(reply.outcome() instanceof Failure && mayHaveBegun() ? notMet() : reply.outcome());
     }
 
     /** Nothing was begun there. */
     @Override
     public void refused(NodeId from, Reply.Refused refused) {
-        mayHaveBegun = false;
+        holders--;
         boolean _ = shard().isToCome(from, refused);
         lose(from, refused.reason().state());
     }
 
     @Override
     public void failed(NodeId to, ReplicaState state) {
-        if (mayHaveBegun) {
-            reports.add(new ReplicaReport(Target.primary(to), state));
-            finish(notMet(Failure.Outcome.UNKNOWN));
-        } else {
-            lose(to, state);
-        }
+        lose(to, state);
     }
 
     @Override
     protected void expired() {
         shard().happened(Event.REQUEST_TIMED_OUT);
-        finish(notMet(mayHaveBegun ? Failure.Outcome.UNKNOWN : Failure.Outcome.NOTHING_DONE));
+        finish(notMet());
     }
 
-    private Failure notMet(Failure.Outcome outcome) {
-        int copies = StrongKeySpace.electorate(shard(), request.key()).lists().getFirst().size();
-        return new Failure.QuorumNotMet(copies / 2 + 1, 0, List.copyOf(reports), outcome);
+    private boolean mayHaveBegun() {
+        return holders > 0 && request.change() != null;
+    }
+
+    private Failure notMet() {
+        return StrongKeySpace.notMet(
+                shard(),
+                request.key(),
+                states,
+                mayHaveBegun() ? Failure.Outcome.UNKNOWN : Failure.Outcome.NOTHING_DONE);
     }
 
     private void finish(StrongOutcome outcome) {

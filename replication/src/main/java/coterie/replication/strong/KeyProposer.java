@@ -1,27 +1,21 @@
 package coterie.replication.strong;
 
-import coterie.replication.api.Failure;
-import coterie.replication.api.Failure.ReplicaReport;
 import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.api.StrongOutcome;
 import coterie.replication.register.Answer;
 import coterie.replication.register.Ballot;
 import coterie.replication.register.Electorate;
-import coterie.replication.register.Fence;
 import coterie.replication.register.Outcome;
 import coterie.replication.register.Proposal;
 import coterie.replication.register.Proposer;
 import coterie.replication.register.Question;
-import coterie.replication.register.State;
-import coterie.replication.register.Version;
+import coterie.replication.register.Wish;
+import coterie.replication.shard.Environment;
+import coterie.replication.shard.Event;
 import coterie.replication.shard.Latencies;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
-import coterie.ring.Target;
-import coterie.storage.version.Content;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,30 +29,69 @@ final class KeyProposer implements Proposer.Port {
 
     private static final int MOST_DOUBLINGS = 7;
 
-    private final StrongCoordinator coordinator;
+    /** The patience doubles up to this, so that rounds end on slow disks and with large values. */
+    private static final long MOST_PATIENCE_NANOS = 16_000_000_000L;
+
     private final ShardContext shard;
+    private final StrongReplica replica;
     private final Ballots ballots;
     private final Key key;
+    private final Owner owner;
     private final Proposer proposer = new Proposer(this);
-    private @Nullable Poll poll;
+    private Map<NodeId, ReplicaState> states = Map.of();
+    private long patienceNanos = Latencies.MOST_SILENCE_NANOS;
     private int attempts;
+    private int unanswered;
 
-    KeyProposer(StrongCoordinator coordinator, Ballots ballots, Key key) {
-        this.coordinator = coordinator;
-        this.shard = coordinator.shard();
+    /** Who keeps a key's proposer for as long as it has work. */
+    interface Owner {
+
+        /** The key's last round had too few replicas, or a later one had enough. */
+        void waits(Key key, boolean isSo);
+
+        /** All proposals are answered; the next proposer of the key may go on from this. */
+        void idle(Key key, Proposer.@Nullable Chosen chosen);
+    }
+
+    /** Hears once what became of a wish. */
+    @FunctionalInterface
+    interface Listener {
+
+        /**
+         * The wish has this outcome.
+         *
+         * @param states of the replicas in the last round
+         */
+        void ended(Outcome outcome, Map<NodeId, ReplicaState> states);
+    }
+
+    KeyProposer(ShardContext shard, StrongReplica replica, Ballots ballots, Key key, Owner owner) {
+        this.shard = shard;
+        this.replica = replica;
         this.ballots = ballots;
         this.key = key;
+        this.owner = owner;
     }
 
-    Proposer proposer() {
-        return proposer;
+    void resume(Proposer.Chosen chosen) {
+        proposer.resume(chosen);
     }
 
-    /** What the state weighs that was chosen last, as far as it is kept. */
-    int knownBytes() {
-        State known = proposer.known();
-        Content content = known == null ? null : known.content();
-        return content == null ? 0 : content.sizeBytes();
+    void propose(Wish wish, long timeoutNanos, Listener listener) {
+        unanswered++;
+        Environment.Timer[] deadline = new Environment.Timer[1];
+        Proposal proposal =
+                new Proposal(
+                        wish,
+                        outcome -> {
+                            deadline[0].cancel();
+                            if (--unanswered == 0) {
+                                owner.idle(key, proposer.suspend());
+                            }
+                            listener.ended(outcome, states);
+                        });
+        deadline[0] = shard.environment().after(timeoutNanos, () -> proposer.withdraw(proposal));
+        proposer.propose(proposal);
     }
 
     @Override
@@ -78,35 +111,30 @@ final class KeyProposer implements Proposer.Port {
 
     @Override
     public void ask(Question question) {
-        Poll before = poll;
-        if (before != null) {
-            before.stop();
-        }
-        Poll asking =
-                new Poll(
-                        shard,
-                        coordinator.replica(),
-                        key,
-                        question,
-                        Latencies.MOST_SILENCE_NANOS,
-                        new Answers(question));
-        poll = asking;
-        asking.start();
+        shard.happened(
+                question instanceof Question.Accept ? Event.STRONG_ROUND : Event.STRONG_PREPARE);
+        Poll poll = new Poll(shard, replica, key, patienceNanos, new Answers(question));
+        states = poll.states();
+        poll.ask(electorate().members(), _ -> question);
     }
 
     @Override
     public void look(Proposal proposal) {
-        StrongRead.look(
-                coordinator,
-                key,
-                proposal,
-                Latencies.MOST_SILENCE_NANOS,
-                () -> proposer.settle(proposal));
+        new StrongRead(
+                        shard,
+                        replica,
+                        key,
+                        proposal,
+                        patienceNanos,
+                        () -> proposer.settle(proposal))
+                .start();
     }
 
     /** Hears what the replicas say to one question. */
     private final class Answers implements Poll.Listener {
+
         private final Question question;
+        private final long askedNanos = shard.environment().nanos();
 
         Answers(Question question) {
             this.question = question;
@@ -115,60 +143,45 @@ final class KeyProposer implements Proposer.Port {
         @Override
         public void said(NodeId from, Answer answer) {
             if (answer instanceof Answer.Refused(Ballot promised)) {
+                shard.happened(Event.STRONG_BALLOT_REFUSED);
                 ballots.met(promised);
-            } else {
+                // The others get as long again, but one that stands still is not waited for.
+                beginAgainAfter(shard.environment().nanos() - askedNanos);
+            } else if (proposer.isAsking(question)) {
                 proposer.answered(from, question, answer);
-                attempts = proposer.isAsking(question) ? attempts : 0;
+                if (attempts > 0
+                        && answer instanceof Answer.Voted
+                        && !proposer.isAsking(question)) {
+                    attempts = 0;
+                    patienceNanos = Latencies.MOST_SILENCE_NANOS;
+                    owner.waits(key, false);
+                }
             }
         }
 
         @Override
         public void over() {
             if (proposer.isAsking(question)) {
-                long most = SHORTEST_PAUSE_NANOS << Math.min(attempts++, MOST_DOUBLINGS);
-                long pause = shard.environment().random().nextLong(most);
-                shard.environment().after(pause, this::beginAgain);
+                if (states.containsValue(ReplicaState.TIMEOUT)) {
+                    patienceNanos = Math.min(2 * patienceNanos, MOST_PATIENCE_NANOS);
+                }
+                owner.waits(key, true);
+                beginAgainAfter(0);
             }
+        }
+
+        private void beginAgainAfter(long nanos) {
+            long most = SHORTEST_PAUSE_NANOS << Math.min(attempts, MOST_DOUBLINGS);
+            shard.environment()
+                    .after(nanos + shard.environment().random().nextLong(most), this::beginAgain);
         }
 
         private void beginAgain() {
             if (proposer.isAsking(question)) {
+                attempts++;
+                shard.happened(Event.STRONG_SECOND_ROUND);
                 proposer.beginAgain();
             }
         }
-    }
-
-    /** What a client is told of an outcome. */
-    StrongOutcome told(Outcome outcome) {
-        return switch (outcome) {
-            case Outcome.Found(State state) -> shown(state);
-            case Outcome.Written(Version version) -> new StrongOutcome.Changed(version);
-            case Outcome.ConditionFailed(State state) ->
-                    new StrongOutcome.ConditionFailed(state.isPresent() ? state.version() : null);
-            case Outcome.Fenced(Fence by) -> new StrongOutcome.Fenced(by);
-            case Outcome.Unknown _ -> notMet(Failure.Outcome.UNKNOWN);
-            case Outcome.NotDone _ -> notMet(Failure.Outcome.NOTHING_DONE);
-        };
-    }
-
-    static StrongOutcome shown(State state) {
-        Version version = state.version();
-        Content content = state.content();
-        return version == null || content == null
-                ? StrongOutcome.Absent.ABSENT
-                : new StrongOutcome.Found(version, content);
-    }
-
-    private Failure notMet(Failure.Outcome outcome) {
-        List<ReplicaReport> reports = new ArrayList<>();
-        Poll last = poll;
-        if (last != null) {
-            last.states()
-                    .forEach((node, state) ->
-                            reports.add(new ReplicaReport(Target.primary(node), state)));
-        }
-        int received = (int) reports.stream().filter(one -> one.state() == ReplicaState.OK).count();
-        int copies = electorate().lists().getFirst().size();
-        return new Failure.QuorumNotMet(copies / 2 + 1, received, List.copyOf(reports), outcome);
     }
 }

@@ -1,236 +1,202 @@
 package coterie.replication.strong;
 
-import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.message.RegisterReply;
 import coterie.replication.message.RegisterReply.Registers.Held;
 import coterie.replication.message.RegisterRequest;
-import coterie.replication.register.Acceptor;
-import coterie.replication.register.Answer;
+import coterie.replication.message.Reply;
+import coterie.replication.message.Reply.Reason;
 import coterie.replication.register.Electorate;
 import coterie.replication.register.PartitionState;
-import coterie.replication.register.PartitionState.Part;
-import coterie.replication.shard.Calls;
-import coterie.replication.shard.Operation;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
+import coterie.ring.MemberState;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
+import coterie.storage.CellListener;
 import coterie.storage.CellUpdate;
 import coterie.storage.Cells;
-import java.util.ArrayList;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Learns what was chosen in a partition: takes in what so many replicas of the present list hold as
- * are in every majority of it, each of which knows it all.
+ * Learns what was chosen in a partition, in one epoch: takes in what so many replicas of the
+ * present list hold as are in every majority of it, each of which knows it all.
+ *
+ * <p>Where too few such replicas are left and an operator has accepted the loss, it takes in
+ * whatever the others still have.
  */
 final class Learning {
 
-    private static final long PAGE_NANOS = 10_000_000_000L;
+    private static final long SHORTEST_PAUSE_NANOS = 20_000_000L;
+    private static final int MOST_DOUBLINGS = 6;
 
-    private final StrongPartitions partitions;
     private final ShardContext shard;
     private final PartitionId partition;
-    private final PartitionState state;
     private final Epoch epoch;
-    private final Electorate electorate;
-    private final Set<NodeId> learnedFrom = new TreeSet<>();
-    private final List<NodeId> sources;
-    private int next;
+    private final Acceptors acceptors;
+    private final Consumer<PartitionState> learned;
 
-    Learning(
-            StrongPartitions partitions,
-            ShardContext shard,
-            PartitionId partition,
-            PartitionState state) {
-        this.partitions = partitions;
+    /** Those that have not told all yet, the next one first; a node reads itself to find damage. */
+    private final Deque<NodeId> sources = new ArrayDeque<>();
+
+    /** Those of them that have said that they do not know it all. */
+    private final Set<NodeId> lacking = new TreeSet<>();
+
+    private final Map<NodeId, Key> positions = new TreeMap<>();
+    private int needed;
+    private int failures;
+    private boolean salvages;
+
+    /**
+     * @param learned hears of the partition once it is whole on disk
+     */
+    Learning(ShardContext shard, PartitionId partition, Consumer<PartitionState> learned) {
         this.shard = shard;
         this.partition = partition;
-        this.state = state;
         this.epoch = shard.epoch();
-        this.electorate = StrongKeySpace.electorate(shard, partition);
-        this.sources = new ArrayList<>(electorate.lists().getFirst());
-        if (state.whole() && state.part() == Part.MEMBER) {
-            learnedFrom.add(shard.self());
-        }
-        sources.remove(shard.self());
-        sources.stream()
-                .filter(one -> !shard.rings().agreed().disks().containsKey(one))
-                .forEach(learnedFrom::add);
-    }
-
-    /** Another epoch has come, or the disk has turned out to be an old copy. */
-    private boolean isOver() {
-        return !epoch.equals(shard.epoch()) || !partitions.takesPart(partition);
-    }
-
-    /** Asks the next one, until enough have told. */
-    void goOn() {
-        if (isOver()) {
-            return;
-        }
-        if (!shard.knowsItsAge()) {
-            tryAgain();
-            return;
-        }
-        if (learnedFrom.size() >= electorate.sources()) {
-            complete();
-            return;
-        }
-        List<NodeId> left = sources.stream().filter(one -> !learnedFrom.contains(one)).toList();
-        if (left.isEmpty()) {
-            tryAgain();
-        } else {
-            new Fetching(left.get(next++ % left.size()), null).start();
-        }
-    }
-
-    private void tryAgain() {
-        long jitter = shard.environment().random().nextLong(StrongPartitions.RETRY_NANOS);
-        shard.environment().after(StrongPartitions.RETRY_NANOS + jitter, this::goOn);
-    }
-
-    private void complete() {
-        if (state.whole()) {
-            partitions.learned(partition);
-            return;
-        }
-        shard.engine()
-                .change(
-                        partition,
-                        new Complete(epoch.value()),
-                        partitions.new WhileIn<Optional<PartitionState>>(epoch, this::complete) {
-                            @Override
-                            void done(Optional<PartitionState> whole) {
-                                whole.ifPresent(now -> partitions.isWhole(partition, now));
-                            }
-                        });
-    }
-
-    /** All pages of one replica, one after the other. */
-    private final class Fetching extends Operation implements Calls.Asker<RegisterReply.Registers> {
-        private final NodeId from;
-        private final @Nullable Key after;
-
-        Fetching(NodeId from, @Nullable Key after) {
-            super(shard, PAGE_NANOS);
-            this.from = from;
-            this.after = after;
-        }
-
-        void start() {
-            armDeadline();
-            if (!ask(from, id -> new RegisterRequest.Fetch(id, epoch, partition, after), this)) {
-                expired();
-            }
-        }
-
-        @Override
-        public void answered(NodeId node, RegisterReply.Registers page) {
-            end();
-            if (page.epoch().equals(epoch)) {
-                takeIn(page);
+        this.acceptors = Acceptors.now(shard);
+        this.learned = learned;
+        Electorate electorate = StrongKeySpace.electorate(shard, partition);
+        this.needed = electorate.sources();
+        for (NodeId member : shard.inOrderOfAsking(electorate.lists().getFirst())) {
+            if (shard.rings().agreed().strong().disks().containsKey(member)) {
+                sources.add(member);
             } else {
-                tryAgain();
-            }
-        }
-
-        private void takeIn(RegisterReply.Registers page) {
-            shard().engine()
-                    .change(
-                            partition,
-                            new TakeIn(epoch.value(), page.registers(), isSettled()),
-                            partitions.new WhileIn<Boolean>(epoch, () -> takeIn(page)) {
-                                @Override
-                                void done(Boolean isTaken) {
-                                    Key resumeAfter = page.resumeAfter();
-                                    if (resumeAfter != null) {
-                                        new Fetching(from, resumeAfter).start();
-                                    } else {
-                                        learnedFrom.add(from);
-                                        goOn();
-                                    }
-                                }
-                            });
-        }
-
-        private boolean isSettled() {
-            return !shard().rings().topology().isChanging();
-        }
-
-        @Override
-        public void failed(NodeId to, ReplicaState reason) {
-            expired();
-        }
-
-        @Override
-        protected void expired() {
-            if (!hasEnded()) {
-                end();
-                tryAgain();
+                needed--; // it has never voted, so it has nothing to tell
             }
         }
     }
 
-    /** Takes copies in, as what was heard. */
-    private record TakeIn(long epoch, List<Held> registers, boolean isSettled)
-            implements CellUpdate<Boolean> {
+    PartitionId partition() {
+        return partition;
+    }
 
-        @Override
-        public Boolean apply(Cells cells) {
-            for (Held held : registers) {
-                Acceptor acceptor =
-                        StrongReplica.acceptor(
-                                epoch, cells.own(), cells.get(held.key()), isSettled);
-                if (acceptor == null) {
-                    return false;
-                }
-                Answer _ = StrongReplica.answer(acceptor, held.key(), held.copy(), cells);
-            }
-            return true;
+    /** Whether too few replicas are left that may know it all. */
+    boolean isLost() {
+        return !salvages && sources.size() - lacking.size() < needed;
+    }
+
+    /**
+     * Takes in one page, or notes that all is learned.
+     *
+     * @param next hears how long to wait before the next step
+     */
+    void step(LongConsumer next) {
+        if (!shard.knowsItsAge()) {
+            // The folder may turn out to be an old copy, and all that it learned would be void.
+            shard.environment().after(0, () -> pause(next));
+            return;
         }
-
-        @Override
-        public long sizeBytes() {
-            return registers.stream()
-                    .map(held -> held.copy().state().content())
-                    .mapToLong(content -> content == null ? 0 : content.sizeBytes())
-                    .sum();
+        if (isLost() && StrongKeySpace.isLossAccepted(shard)) {
+            salvages = true;
+            sources.removeIf(this::isGivenUp);
+            needed = sources.size();
         }
+        if (needed <= 0) {
+            complete(next);
+            return;
+        }
+        NodeId source = sources.getFirst();
+        new Call<RegisterReply.Registers>(shard, reply -> heard(source, reply, next))
+                .start(
+                        source,
+                        id ->
+                                new RegisterRequest.Fetch(
+                                        id, epoch, partition, positions.get(source), salvages));
+    }
 
-        @Override
-        public boolean mayUseReserve() {
-            return false;
+    private boolean isGivenUp(NodeId member) {
+        return shard.rings().agreed().membership().states().get(member) == MemberState.REMOVED;
+    }
+
+    private void heard(NodeId source, @Nullable Reply reply, LongConsumer next) {
+        if (reply instanceof RegisterReply.Registers page && page.epoch().equals(epoch)) {
+            lacking.remove(source);
+            takeIn(source, page, next);
+            return;
+        }
+        if (reply instanceof Reply.Refused refused
+                ? refused.reason() == Reason.STORAGE_FAILED
+                : isGivenUp(source)) {
+            lacking.add(source);
+        }
+        sources.add(sources.remove());
+        pause(next);
+    }
+
+    private void pause(LongConsumer next) {
+        long least = SHORTEST_PAUSE_NANOS << Math.min(failures++, MOST_DOUBLINGS);
+        next.accept(least + shard.environment().random().nextLong(least));
+    }
+
+    private void takeIn(NodeId source, RegisterReply.Registers page, LongConsumer next) {
+        List<Held> registers =
+                page.registers().stream()
+                        .filter(held -> shard.rings().partitionOf(held.key()).equals(partition))
+                        .toList();
+        long bytes =
+                registers.stream()
+                        .mapToLong(held ->
+                                (long) KeyCell.OVERHEAD_BYTES
+                                        + KeyCell.valueBytes(held.copy().state()))
+                        .sum();
+        CellUpdate<Boolean> copies =
+                CellUpdate.of(
+                        bytes, cells -> registers.stream().allMatch(held -> hear(cells, held)));
+        Consumer<Boolean> taken =
+                isTaken -> {
+                    if (isTaken) {
+                        goOnAfter(source, page.resumeAfter());
+                        next.accept(shard.budget().spend(bytes));
+                    } else {
+                        pause(next);
+                    }
+                };
+        shard.engine().change(partition, copies, CellListener.of(taken, () -> pause(next)));
+    }
+
+    private boolean hear(Cells cells, Held held) {
+        return acceptors
+                .change(cells, held.key(), acceptor -> Optional.of(acceptor.answer(held.copy())))
+                .isPresent();
+    }
+
+    private void goOnAfter(NodeId source, @Nullable Key last) {
+        failures = 0;
+        if (last == null) {
+            sources.remove(source);
+            needed--;
+        } else {
+            positions.put(source, last);
         }
     }
 
-    /** Notes that all is learned that was chosen before. */
-    private record Complete(long epoch) implements CellUpdate<Optional<PartitionState>> {
-
-        @Override
-        public Optional<PartitionState> apply(Cells cells) {
-            PartitionState state = StrongReplica.partition(epoch, cells.own());
-            if (state == null) {
-                return Optional.empty();
-            }
-            PartitionState whole = state.completed();
-            OwnCell.put(cells, whole);
-            return Optional.of(whole);
-        }
-
-        @Override
-        public long sizeBytes() {
-            return 0;
-        }
-
-        @Override
-        public boolean mayUseReserve() {
-            return true;
-        }
+    private void complete(LongConsumer next) {
+        CellUpdate<Optional<PartitionState>> update =
+                CellUpdate.of(
+                        0,
+                        cells -> {
+                            Optional<PartitionState> whole =
+                                    Optional.ofNullable(acceptors.partition(cells.own()))
+                                            .map(PartitionState::completed);
+                            whole.ifPresent(state -> OwnCell.put(cells, state));
+                            return whole;
+                        });
+        Consumer<Optional<PartitionState>> durable =
+                whole -> {
+                    whole.ifPresent(learned);
+                    pause(next);
+                };
+        shard.engine().change(partition, update, CellListener.of(durable, () -> pause(next)));
     }
 }

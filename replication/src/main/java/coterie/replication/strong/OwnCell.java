@@ -1,12 +1,16 @@
 package coterie.replication.strong;
 
+import coterie.replication.agreed.Disk;
 import coterie.replication.register.PartitionState;
+import coterie.replication.register.PartitionState.Part;
 import coterie.replication.register.RegisterCodec;
+import coterie.ring.PartitionId;
 import coterie.storage.Cell;
 import coterie.storage.Cells;
 import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,7 +47,50 @@ record OwnCell(long disk, @Nullable PartitionState state) {
         new OwnCell(before.disk, state).putTo(cells);
     }
 
-    void putTo(Cells cells) {
+    /**
+     * Gives a partition the id of its disk, unless it has one, and returns the one that it has
+     * then.
+     *
+     * @param isAnother whether all is to be forgotten that was known under another id
+     */
+    static long takeDisk(Cells cells, long id, boolean isAnother) {
+        OwnCell before = of(cells.own());
+        if (before != null && !isAnother) {
+            return before.disk;
+        }
+        new OwnCell(id, null).putTo(cells);
+        return id;
+    }
+
+    /**
+     * Brings a partition to an epoch, if it is on the disk that the cluster knows of.
+     *
+     * @return what the cell says then, or nothing where it cannot be read
+     */
+    static Optional<OwnCell> comeTo(
+            Cells cells, PartitionId partition, long epoch, Part part, Disk agreed) {
+        OwnCell before = of(cells.own());
+        if (before == null || before.disk != agreed.id()) {
+            return Optional.ofNullable(before);
+        }
+        PartitionState start = before.state;
+        if (start == null) {
+            start =
+                    agreed.replacedAt() == null
+                            ? PartitionState.founding(epoch, part)
+                            : PartitionState.founding(0, Part.NONE);
+        }
+        OwnCell after =
+                new OwnCell(
+                        before.disk,
+                        start.comeTo(epoch, part, agreed.hasKept(partition, start.epoch())));
+        if (!after.equals(before)) {
+            after.putTo(cells);
+        }
+        return Optional.of(after);
+    }
+
+    private void putTo(Cells cells) {
         Output out = new Output();
         out.u64(disk);
         if (state != null) {

@@ -5,17 +5,23 @@ import coterie.replication.message.RegisterReply;
 import coterie.replication.message.RegisterRequest;
 import coterie.replication.message.Reply;
 import coterie.replication.register.Answer;
-import coterie.replication.register.Electorate;
 import coterie.replication.register.Question;
 import coterie.replication.shard.Calls;
 import coterie.replication.shard.Operation;
 import coterie.replication.shard.ShardContext;
+import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
 
-/** Puts one question to all replicas of a strong key. */
+/**
+ * Asks replicas of a strong key, all in one epoch. Its listener may be called before it returns.
+ */
 final class Poll extends Operation implements Calls.Asker<RegisterReply.Said> {
 
     /** Who hears what they say. */
@@ -23,14 +29,16 @@ final class Poll extends Operation implements Calls.Asker<RegisterReply.Said> {
 
         void said(NodeId from, Answer answer);
 
-        /** All have answered by now, or will not, or were waited for long enough. */
+        /** Some that were asked are late, or all have answered: it may ask others now. */
+        default void askMore() {}
+
+        /** No more answers are waited for. */
         void over();
     }
 
     private final StrongReplica own;
     private final Key key;
-    private final Electorate electorate;
-    private final Question question;
+    private final Epoch epoch;
     private final Listener listener;
     private final Map<NodeId, ReplicaState> states = new TreeMap<>();
     private int outstanding;
@@ -39,19 +47,36 @@ final class Poll extends Operation implements Calls.Asker<RegisterReply.Said> {
      * @param own this node's own replica
      * @param patienceNanos how long they are waited for
      */
-    Poll(
+    Poll(ShardContext shard, StrongReplica own, Key key, long patienceNanos, Listener listener) {
+        super(shard, patienceNanos);
+        this.own = own;
+        this.key = key;
+        this.epoch = shard.epoch();
+        this.listener = listener;
+    }
+
+    /** Asks all replicas of a key, and tells what those have said that answer in time. */
+    static void all(
             ShardContext shard,
             StrongReplica own,
             Key key,
             Question question,
-            long patienceNanos,
-            Listener listener) {
-        super(shard, patienceNanos);
-        this.own = own;
-        this.key = key;
-        this.electorate = StrongKeySpace.electorate(shard, key);
-        this.question = question;
-        this.listener = listener;
+            Consumer<List<Answer>> done) {
+        List<Answer> answers = new ArrayList<>();
+        Listener gathering =
+                new Listener() {
+                    @Override
+                    public void said(NodeId from, Answer answer) {
+                        answers.add(answer);
+                    }
+
+                    @Override
+                    public void over() {
+                        shard.environment().after(0, () -> done.accept(answers));
+                    }
+                };
+        new Poll(shard, own, key, Proposers.BACKGROUND_NANOS, gathering)
+                .ask(StrongKeySpace.electorate(shard, key).members(), _ -> question);
     }
 
     /** What became of each question. */
@@ -59,21 +84,30 @@ final class Poll extends Operation implements Calls.Asker<RegisterReply.Said> {
         return states;
     }
 
-    void start() {
-        armDeadline();
-        outstanding = electorate.members().size();
-        electorate.members().forEach(member -> states.put(member, ReplicaState.PENDING));
-        for (NodeId member : electorate.members()) {
-            if (member.equals(shard().self())) {
-                shard().environment().after(0, () -> own.answer(request(0), this::heardOwn));
-            } else if (!ask(member, this::request, this)) {
-                shard().environment().after(0, () -> failed(member, ReplicaState.UNREACHABLE));
+    /** Puts its question to each of these, none of which was asked before. */
+    void ask(List<NodeId> replicas, Function<NodeId, Question> questions) {
+        if (states.isEmpty()) {
+            armDeadline();
+        }
+        outstanding += replicas.size();
+        for (NodeId replica : replicas) {
+            Question question = questions.apply(replica);
+            states.put(replica, ReplicaState.PENDING);
+            if (replica.equals(shard().self())) {
+                own.answer(request(0, question), this::heardOwn);
+            } else if (!ask(replica, id -> request(id, question), this)) {
+                failed(replica, ReplicaState.UNREACHABLE);
             }
         }
     }
 
-    private RegisterRequest.Ask request(long id) {
-        return new RegisterRequest.Ask(id, shard().epoch(), key, question, remainingMillis());
+    /** Lets the listener ask others after so long, unless the poll is over by then. */
+    void hedgeAfter(long nanos) {
+        after(nanos, listener::askMore);
+    }
+
+    private RegisterRequest.Ask request(long id, Question question) {
+        return new RegisterRequest.Ask(id, epoch, key, question, remainingMillis());
     }
 
     private void heardOwn(Reply reply) {
@@ -87,14 +121,20 @@ final class Poll extends Operation implements Calls.Asker<RegisterReply.Said> {
     @Override
     public void answered(NodeId from, RegisterReply.Said reply) {
         if (!reply.epoch().equals(shard().epoch())) {
-            // The ring has changed since it was asked, and its promises are void.
             failed(from, ReplicaState.FAILED);
         } else if (!hasEnded()) {
-            states.put(from, ReplicaState.OK);
-            outstanding--;
+            states.put(from, stateOf(reply.answer()));
             listener.said(from, reply.answer());
-            endIfOver();
+            endIfLast();
         }
+    }
+
+    private static ReplicaState stateOf(Answer answer) {
+        return switch (answer) {
+            case Answer.Known known -> known.whole() ? ReplicaState.OK : ReplicaState.UNVERIFIED;
+            case Answer.Refused _ -> ReplicaState.OVERLOADED;
+            case Answer.Voted _, Answer.Holds _ -> ReplicaState.OK;
+        };
     }
 
     @Override
@@ -107,15 +147,16 @@ final class Poll extends Operation implements Calls.Asker<RegisterReply.Said> {
     public void failed(NodeId to, ReplicaState state) {
         if (!hasEnded()) {
             states.put(to, state);
-            outstanding--;
-            endIfOver();
+            endIfLast();
         }
     }
 
-    private void endIfOver() {
-        if (outstanding == 0 && !hasEnded()) {
-            end();
-            listener.over();
+    private void endIfLast() {
+        if (--outstanding == 0 && !hasEnded()) {
+            listener.askMore();
+        }
+        if (outstanding == 0) {
+            finish();
         }
     }
 
@@ -124,11 +165,25 @@ final class Poll extends Operation implements Calls.Asker<RegisterReply.Said> {
         end();
     }
 
+    /** Answers of two epochs make no quorum together. */
+    @Override
+    protected void ringChanged() {
+        if (!epoch.equals(shard().epoch())) {
+            finish();
+        }
+    }
+
     @Override
     protected void expired() {
-        end();
         states.replaceAll(
                 (_, state) -> state == ReplicaState.PENDING ? ReplicaState.TIMEOUT : state);
-        listener.over();
+        finish();
+    }
+
+    private void finish() {
+        if (!hasEnded()) {
+            end();
+            listener.over();
+        }
     }
 }

@@ -1,24 +1,24 @@
 package coterie.replication.strong;
 
-import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
-import coterie.replication.api.ListOutcome;
-import coterie.replication.api.ListRequest;
+import coterie.replication.api.Failure;
+import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.message.RegisterReply;
 import coterie.replication.message.RegisterRequest;
 import coterie.replication.message.Reply;
+import coterie.replication.register.Outcome;
 import coterie.replication.register.Proposal;
+import coterie.replication.register.State;
+import coterie.replication.register.Version;
 import coterie.replication.register.Wish;
-import coterie.replication.request.ListOperation;
-import coterie.replication.shard.Environment;
+import coterie.replication.shard.Event;
 import coterie.replication.shard.ForwardedRequests;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
-import java.util.HashMap;
-import java.util.List;
+import coterie.storage.version.Content;
+import java.util.Deque;
 import java.util.Map;
 import java.util.function.Consumer;
 
@@ -29,93 +29,86 @@ import java.util.function.Consumer;
  * in reach, so that proposers seldom compete; a node that is another one hands the change on, one
  * hop.
  */
-public final class StrongCoordinator {
+final class StrongCoordinator {
 
-    /** What the states may weigh that were chosen here last, so that a round begins with voting. */
-    private static final long KNOWN_BYTES = 16L << 20;
-
-    private static final int PROPOSER_BYTES = 1_024;
+    /** A read looks twice before it asks for a round, since a write may have been on its way. */
+    private static final int LOOKS = 2;
 
     private final ShardContext shard;
-    private final StrongReplica replica;
+    private final Proposers proposers;
+    private final ReceiptArchive archive;
     private final ForwardedRequests forwarded;
-    private final Ballots ballots;
-    private final Map<Key, KeyProposer> busy = new HashMap<>();
-    private final Cache<Key, KeyProposer> idle =
-            Caffeine.newBuilder()
-                    .executor(Runnable::run)
-                    .maximumWeight(KNOWN_BYTES)
-                    .weigher((Key _, KeyProposer one) -> PROPOSER_BYTES + one.knownBytes())
-                    .build();
 
-    /**
-     * @param replica this node's own
-     */
-    public StrongCoordinator(ShardContext shard, StrongReplica replica) {
+    StrongCoordinator(ShardContext shard, Proposers proposers) {
         this.shard = shard;
-        this.replica = replica;
+        this.proposers = proposers;
+        this.archive = new ReceiptArchive(shard, proposers);
         this.forwarded = new ForwardedRequests(shard.environment(), shard::happened);
-        this.ballots = new Ballots(shard.environment().random());
     }
 
     /** Carries out a client's request. */
-    public void request(StrongRequest request, Consumer<StrongOutcome> listener) {
-        if (shard.inFlight().admit(listener)) {
-            Consumer<StrongOutcome> client = shard.inFlight().counted(listener);
-            if (request.change() == null) {
-                new StrongRead(this, request, client).start();
-            } else {
-                propose(request, client);
-            }
+    void request(StrongRequest request, Consumer<StrongOutcome> listener) {
+        if (!shard.inFlight().admit(listener)) {
+            return;
+        }
+        Consumer<StrongOutcome> client = shard.inFlight().counted(listener);
+        if (request.change() == null) {
+            read(request, request.fence() == null ? LOOKS : 1, client);
+        } else {
+            propose(request, client.andThen(this::countIfUnknown));
         }
     }
 
-    /** Lists a bucket's keys. */
-    public void list(ListRequest request, Consumer<ListOutcome> listener) {
-        if (shard.inFlight().admit(listener)) {
-            Consumer<ListOutcome> client = shard.inFlight().counted(listener);
-            new ListOperation<>(shard, request, new StrongListing(shard), client).start();
+    private void countIfUnknown(StrongOutcome outcome) {
+        if (outcome instanceof Failure.QuorumNotMet missed
+                && missed.outcome() == Failure.Outcome.UNKNOWN) {
+            shard.happened(Event.STRONG_OUTCOME_UNKNOWN);
         }
-    }
-
-    ShardContext shard() {
-        return shard;
-    }
-
-    StrongReplica replica() {
-        return replica;
     }
 
     /**
-     * Has the request proposed by whoever proposes the key's changes: a change, or a read that has
-     * to settle what the key holds or to record its token.
+     * A round settles what the replicas cannot tell, and records a token that is new to the key.
      */
-    void propose(StrongRequest request, Consumer<StrongOutcome> listener) {
-        List<NodeId> candidates =
-                StrongKeySpace.electorate(shard, request.key()).lists().getFirst().stream()
-                        .filter(node -> node.equals(shard.self()) || shard.isInReach(node))
-                        .toList();
-        if (!candidates.isEmpty() && candidates.getFirst().equals(shard.self())) {
+    private void read(StrongRequest request, int looks, Consumer<StrongOutcome> listener) {
+        if (looks == 0) {
+            shard.happened(Event.STRONG_READ_PROPOSED);
+            propose(request, listener);
+            return;
+        }
+        long deadline = shard.environment().nanos() + request.timeoutNanos();
+        Proposal proposal =
+                new Proposal(
+                        new Wish.Read(request.fence()),
+                        outcome -> listener.accept(told(request.key(), outcome, Map.of())));
+        proposers.look(
+                request.key(),
+                proposal,
+                request.timeoutNanos(),
+                () -> {
+                    long left = Math.max(1, deadline - shard.environment().nanos());
+                    read(request.within(left), looks - 1, listener);
+                });
+    }
+
+    private void propose(StrongRequest request, Consumer<StrongOutcome> listener) {
+        Deque<NodeId> candidates = HandOver.candidates(shard, request.key());
+        if (shard.self().equals(candidates.peek())) {
             proposeHere(request, listener);
         } else {
-            new HandOver(this, request, candidates, listener).start();
+            new HandOver(shard, request, candidates, listener).start();
         }
     }
 
     /** Proposes what another node was asked. A read may be answered twice, a change may not. */
-    public void proposed(NodeId from, RegisterRequest.Propose request) {
+    void handedOver(NodeId from, RegisterRequest.Propose request, Consumer<Reply> answer) {
         if (request.change() == null) {
-            propose(request, reply -> shard.reply(from, reply));
+            take(request, answer);
         } else {
-            forwarded.once(
-                    from,
-                    request.id(),
-                    answer -> propose(request, answer),
-                    reply -> shard.reply(from, reply));
+            forwarded.once(from, request.id(), first -> take(request, first), answer);
         }
     }
 
-    private void propose(RegisterRequest.Propose request, Consumer<Reply> answer) {
+    private void take(RegisterRequest.Propose request, Consumer<Reply> answer) {
         if (!request.epoch().equals(shard.epoch())) {
             answer.accept(new Reply.Refused(request.id(), shard.epoch(), Reply.Reason.OTHER_EPOCH));
             return;
@@ -125,79 +118,55 @@ public final class StrongCoordinator {
                         answer.accept(
                                 new RegisterReply.Settled(request.id(), shard.epoch(), outcome));
         if (shard.inFlight().admit(asker)) {
+            long timeoutNanos = request.timeoutMillis() * 1_000_000L;
             proposeHere(
                     new StrongRequest(
-                            request.key(),
-                            request.change(),
-                            request.fence(),
-                            request.timeoutMillis() * 1_000_000L),
+                            request.key(), request.change(), request.fence(), timeoutNanos),
                     shard.inFlight().counted(asker));
         }
     }
 
-    void proposeHere(StrongRequest request, Consumer<StrongOutcome> listener) {
+    private void proposeHere(StrongRequest request, Consumer<StrongOutcome> listener) {
         Key key = request.key();
-        KeyProposer proposer = proposerOf(key);
-        Environment.Timer[] deadline = new Environment.Timer[1];
-        Proposal proposal =
-                new Proposal(
-                        wish(request),
-                        outcome -> {
-                            Environment.Timer timer = deadline[0];
-                            if (timer != null) {
-                                timer.cancel();
-                            }
-                            listener.accept(proposer.told(outcome));
-                            restIfIdle(key, proposer);
-                        });
-        deadline[0] =
-                shard.environment()
-                        .after(
-                                request.timeoutNanos(),
-                                () -> {
-                                    proposer.proposer().withdraw(proposal);
-                                    restIfIdle(key, proposer);
-                                });
-        if (request.change() == null && request.fence() == null) {
-            proposer.proposer().settle(proposal);
-        } else {
-            proposer.proposer().propose(proposal);
-        }
-    }
-
-    private Wish wish(StrongRequest request) {
         StrongRequest.Change change = request.change();
-        return change == null
-                ? new Wish.Read(request.fence())
-                : new Wish.Write(
-                        ballots.nextVersion(),
-                        change.condition(),
-                        change.content(),
-                        request.fence());
-    }
-
-    private KeyProposer proposerOf(Key key) {
-        KeyProposer present = busy.get(key);
-        if (present == null) {
-            present = idle.getIfPresent(key);
-            idle.invalidate(key);
-        }
-        if (present == null) {
-            present = new KeyProposer(this, ballots, key);
-        }
-        busy.put(key, present);
-        return present;
-    }
-
-    private void restIfIdle(Key key, KeyProposer proposer) {
-        if (proposer.proposer().isIdle() && busy.remove(key, proposer)) {
-            idle.put(key, proposer);
+        KeyProposer.Listener telling =
+                (outcome, states) -> listener.accept(told(key, outcome, states));
+        if (change == null) {
+            proposers.propose(key, new Wish.Read(request.fence()), request.timeoutNanos(), telling);
+        } else if (change.requestId() == null) {
+            Wish write =
+                    new Wish.Write(
+                            proposers.nextVersion(),
+                            change.condition(),
+                            change.content(),
+                            request.fence());
+            proposers.propose(key, write, request.timeoutNanos(), telling);
+        } else {
+            new IdempotentWrite(shard, proposers, archive, request, telling).start();
         }
     }
 
-    /** All that was promised is void, and whatever is under way begins anew. */
-    public void ringChanged() {
-        idle.invalidateAll();
-        List.copyOf(busy.values()).forEach(proposer -> proposer.proposer().ringChanged());
+    /** What a client is told of an outcome. */
+    private StrongOutcome told(Key key, Outcome outcome, Map<NodeId, ReplicaState> states) {
+        return switch (outcome) {
+            case Outcome.Found(State state) -> shown(state);
+            case Outcome.Written written -> new StrongOutcome.Changed(written.version());
+            case Outcome.ConditionFailed failed ->
+                    new StrongOutcome.ConditionFailed(failed.present());
+            case Outcome.Fenced fenced -> new StrongOutcome.Fenced(fenced.by());
+            case Outcome.IdInUse _ -> StrongOutcome.IdInUse.ID_IN_USE;
+            case Outcome.Unknown _ ->
+                    StrongKeySpace.notMet(shard, key, states, Failure.Outcome.UNKNOWN);
+            case Outcome.NotDone _, Outcome.AskArchive _ ->
+                    StrongKeySpace.notMet(shard, key, states, Failure.Outcome.NOTHING_DONE);
+        };
+    }
+
+    private static StrongOutcome shown(State state) {
+        Version version = state.version();
+        Content content = state.content();
+        return version == null || content == null
+                ? StrongOutcome.Absent.ABSENT
+                : new StrongOutcome.Found(version, content);
     }
 }

@@ -1,34 +1,73 @@
 package coterie.replication.strong;
 
+import coterie.replication.agreed.StrongTerms;
+import coterie.replication.api.Failure;
+import coterie.replication.api.Failure.ReplicaReport;
+import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.register.Electorate;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
+import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.PreferenceList;
+import coterie.ring.Target;
 import coterie.ring.Undertaking;
 import coterie.ring.Undertaking.Step;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 
 /** Who keeps strong keys. */
 final class StrongKeySpace {
 
-    /** So many primaries has each strong key, or all members where there are fewer. */
-    static final int COPIES = 3;
-
     private StrongKeySpace() {}
+
+    /** So many primaries has each strong key, or all members where there are fewer. */
+    static int copies(ShardContext shard) {
+        StrongTerms terms = shard.rings().agreed().strong();
+        return terms.areAgreed() ? terms.copies() : StrongTerms.DEFAULT_COPIES;
+    }
+
+    static boolean isSettled(ShardContext shard) {
+        return !shard.rings().topology().isChanging();
+    }
+
+    /** Whether the present epoch began when an operator accepted a loss. */
+    static boolean isLossAccepted(ShardContext shard) {
+        return shard.epoch().equals(shard.rings().agreed().strong().lossAcceptedAt());
+    }
+
+    /** What a client is told where too few of the key's replicas took part. */
+    static Failure notMet(
+            ShardContext shard,
+            Key key,
+            Map<NodeId, ReplicaState> states,
+            Failure.Outcome outcome) {
+        List<ReplicaReport> reports = new ArrayList<>();
+        states.forEach(
+                (node, state) -> reports.add(new ReplicaReport(Target.primary(node), state)));
+        int received = Collections.frequency(states.values(), ReplicaState.OK);
+        return new Failure.QuorumNotMet(
+                electorate(shard, key).majority(), received, reports, outcome);
+    }
 
     static Electorate electorate(ShardContext shard, Key key) {
         return electorate(shard, shard.rings().partitionOf(key));
     }
 
     static Electorate electorate(ShardContext shard, PartitionId partition) {
-        return new Electorate(
-                lists(shard, partition).stream().map(PreferenceList::primaries).toList());
+        List<PreferenceList> lists = lists(shard, partition);
+        List<NodeId> present = lists.getFirst().primaries();
+        List<NodeId> next = lists.getLast().primaries();
+        boolean isSame =
+                lists.size() == 1 || (present.size() == next.size() && present.containsAll(next));
+        return new Electorate(isSame ? List.of(present) : List.of(present, next));
     }
 
     /** First stands the list that is, then the one to come, whichever of them reads go by. */
     static List<PreferenceList> lists(ShardContext shard, PartitionId partition) {
-        List<PreferenceList> lists = shard.rings().topology().writeLists(partition, COPIES);
+        List<PreferenceList> lists = shard.rings().topology().writeLists(partition, copies(shard));
         Undertaking change = shard.rings().agreed().membership().undertaking();
         boolean isSwitching = change != null && change.step() == Step.SWITCH;
         return isSwitching ? lists.reversed() : lists;

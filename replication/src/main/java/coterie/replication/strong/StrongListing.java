@@ -13,7 +13,6 @@ import coterie.replication.register.Ballot;
 import coterie.replication.register.PartitionState;
 import coterie.replication.register.PartitionState.Part;
 import coterie.replication.register.Register;
-import coterie.replication.register.Register.Knowledge;
 import coterie.replication.request.KeySpace;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.PartitionId;
@@ -33,11 +32,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Deleted keys are told, too: a replica that has missed the delete still holds the value, and
  * only the higher ballot of the tombstone says that it is gone.
  */
-public record StrongListing(ShardContext shard) implements KeySpace<Listed> {
+record StrongListing(ShardContext shard, Upkeep upkeep) implements KeySpace<Listed> {
 
     @Override
     public QuorumTerms terms() {
-        return new QuorumTerms(StrongKeySpace.COPIES, Count.Word.QUORUM, Quorum.Kind.STRICT);
+        return new QuorumTerms(StrongKeySpace.copies(shard), Count.Word.QUORUM, Quorum.Kind.STRICT);
     }
 
     @Override
@@ -65,12 +64,11 @@ public record StrongListing(ShardContext shard) implements KeySpace<Listed> {
     }
 
     /** Answers with {@link Listed}, or refuses. */
-    public void answer(ListRegisters request, Consumer<Reply> listener) {
+    void answer(ListRegisters request, Consumer<Reply> listener) {
         Request.ListKeys keys = request.keys();
-        if (!shard.knowsItsAge()) {
-            listener.accept(refused(request, Reason.NOT_READY));
-        } else if (!request.epoch().equals(shard.epoch())) {
-            listener.accept(refused(request, Reason.OTHER_EPOCH));
+        Reply refusal = StrongReplica.refusal(shard, request);
+        if (refusal != null) {
+            listener.accept(refusal);
         } else {
             Listing listing =
                     new Listing(
@@ -97,18 +95,19 @@ public record StrongListing(ShardContext shard) implements KeySpace<Listed> {
         if (!request.epoch().equals(shard.epoch())) {
             return refused(request, Reason.OTHER_EPOCH);
         }
-        PartitionState partition = StrongReplica.partition(request.epoch().value(), page.own());
+        PartitionState partition = Acceptors.now(shard).partition(page.own());
         if (partition == null || (partition.part() == Part.MEMBER && !partition.whole())) {
             return refused(request, Reason.NOT_READY);
         }
         List<Listed.Entry> entries = new ArrayList<>(page.entries().size());
         for (CellScan.Entry entry : page.entries()) {
-            Register register = StrongPartitions.register(entry.cell());
-            if (register == null || register.knowledge() == Knowledge.DAMAGED) {
-                // Nobody can tell what was voted for here.
+            KeyCell cell = KeyCell.ifSound(entry.cell(), partition);
+            if (cell == null) {
+                upkeep.repair(entry.key());
                 return refused(request, Reason.STORAGE_FAILED);
             }
-            boolean isGone = register.since() != partition.since();
+            Register register = cell.register();
+            boolean isGone = !cell.isOf(partition);
             entries.add(
                     new Listed.Entry(
                             entry.key().bytes(),

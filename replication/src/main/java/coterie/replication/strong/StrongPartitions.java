@@ -1,28 +1,18 @@
 package coterie.replication.strong;
 
 import coterie.replication.agreed.Disk;
-import coterie.replication.message.RegisterReply;
-import coterie.replication.message.RegisterReply.Registers.Held;
-import coterie.replication.message.RegisterRequest;
-import coterie.replication.message.Reply;
-import coterie.replication.message.Reply.Reason;
-import coterie.replication.register.Ballot;
+import coterie.replication.agreed.StrongTerms;
 import coterie.replication.register.PartitionState;
 import coterie.replication.register.PartitionState.Part;
-import coterie.replication.register.Question;
-import coterie.replication.register.Register;
-import coterie.replication.register.Register.Knowledge;
-import coterie.replication.register.RegisterCodec;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.storage.Cell;
 import coterie.storage.CellListener;
-import coterie.storage.CellScan;
-import coterie.storage.UpdateOutcome;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.CellUpdate;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,285 +26,247 @@ import org.jspecify.annotations.Nullable;
  * This node's part in the strong keys of one shard's partitions: brings it to each epoch, on disk
  * before it takes part there, and has it learn what was chosen before it came.
  */
-public final class StrongPartitions {
+final class StrongPartitions {
 
     /** After which a disk that did not take something is asked again. */
-    static final long RETRY_NANOS = 100_000_000L;
+    private static final long RETRY_NANOS = 100_000_000L;
+
+    /** So many partitions fetch a page at once. */
+    private static final int MOST_FETCHING = 8;
 
     private final ShardContext shard;
     private final List<PartitionId> partitions;
+    private final Consumer<PartitionId> ready;
 
-    /** As they are on disk, where that is at the shard's epoch. */
+    /**
+     * As they are on disk, where that is at the shard's epoch; their ballots may be out of date.
+     */
     private final Map<PartitionId, PartitionState> states = new TreeMap<>();
 
     /** Of which all is known that was chosen before the change under way. */
     private final Set<PartitionId> learned = new TreeSet<>();
 
-    /** Of which this node has yet to learn something. */
     private final Set<PartitionId> toLearn = new TreeSet<>();
+    private final Set<PartitionId> lost = new TreeSet<>();
+    private final Deque<Learning> due = new ArrayDeque<>();
+    private int fetching;
 
-    private @Nullable Epoch last;
+    /** Grows with each epoch and each disk, which voids what was begun before. */
+    private int generation;
+
+    private @Nullable Epoch lastChanging;
     private @Nullable Disk disk;
     private boolean hasTakenDisk;
     private volatile int left;
+    private volatile int lostPartitions;
 
     /**
      * @param partitions those of the shard
+     * @param ready hears of each once it is at the epoch, with nothing to learn
      */
-    public StrongPartitions(ShardContext shard, List<PartitionId> partitions) {
+    StrongPartitions(
+            ShardContext shard, List<PartitionId> partitions, Consumer<PartitionId> ready) {
         this.shard = shard;
         this.partitions = partitions;
+        this.ready = ready;
+        this.left = shard.rings().agreed().strong().areInUse() ? partitions.size() : 0;
     }
 
-    /**
-     * The disk will be looked at: until then all counts as yet to be learned, since nobody knows
-     * what is left of it. From any thread, before the start.
-     */
-    public void awaitDisk() {
-        left = partitions.size();
-    }
-
-    /**
-     * Gives the partitions the id of the disk on which they are, those that have none or all.
-     *
-     * @param isAnother whether the node is to forget what it has promised on the present one: it
-     *     takes part in nothing then until the cluster knows of the new id
-     * @param durable hears which ids the partitions have, once the disk knows them
-     */
-    public void takeDisk(long id, boolean isAnother, Consumer<Set<Long>> durable) {
-        if (isAnother) {
-            states.clear();
-        }
-        Set<PartitionId> waiting = new TreeSet<>(partitions);
-        Set<Long> ids = new TreeSet<>();
+    /** See {@link StrongShard#takeDisk}. */
+    void takeDisk(long id, boolean isAnother, Consumer<Set<Long>> durable) {
+        hasTakenDisk = false;
+        come();
+        List<Long> ids = new ArrayList<>();
         for (PartitionId partition : partitions) {
             takeDisk(
                     partition,
-                    new TakeDisk(id, isAnother),
+                    CellUpdate.of(0, cells -> OwnCell.takeDisk(cells, id, isAnother)),
                     taken -> {
                         ids.add(taken);
-                        waiting.remove(partition);
-                        if (waiting.isEmpty()) {
+                        if (ids.size() == partitions.size()) {
                             hasTakenDisk = true;
                             come();
-                            durable.accept(ids);
+                            durable.accept(new TreeSet<>(ids));
                         }
                     });
         }
         if (partitions.isEmpty()) {
-            durable.accept(ids);
+            durable.accept(Set.of());
         }
     }
 
-    private void takeDisk(PartitionId partition, TakeDisk update, Consumer<Long> durable) {
+    private void takeDisk(PartitionId partition, CellUpdate<Long> update, Consumer<Long> durable) {
+        Runnable again = () -> takeDisk(partition, update, durable);
         shard.engine()
                 .change(
                         partition,
                         update,
-                        new CellListener<Long>() {
-                            @Override
-                            public void durable(Long id) {
-                                if (update.isAnother()) {
-                                    states.remove(partition);
-                                }
-                                durable.accept(id);
-                            }
-
-                            @Override
-                            public void failed(UpdateOutcome outcome) {
-                                shard.environment()
-                                        .after(
-                                                RETRY_NANOS,
-                                                () -> takeDisk(partition, update, durable));
-                            }
-                        });
+                        CellListener.of(
+                                durable, () -> shard.environment().after(RETRY_NANOS, again)));
     }
 
-    /** The shard goes by another epoch. */
-    public void ringChanged() {
-        Epoch before = last;
-        last = shard.epoch();
-        boolean goesOn =
-                before != null
-                        && before.next().equals(last)
-                        && shard.rings().topology().isChanging();
-        if (!goesOn) {
+    /** A partition's own cell cannot be read. */
+    void lostOwnCell() {
+        if (hasTakenDisk) {
+            hasTakenDisk = false;
+            shard.findDiskAgain();
+        }
+    }
+
+    /** The shard goes by another epoch; what it has learned holds only within one change. */
+    void ringChanged() {
+        Epoch before = lastChanging;
+        lastChanging = StrongKeySpace.isSettled(shard) ? null : shard.epoch();
+        if (before == null || !before.next().equals(lastChanging)) {
             learned.clear();
         }
         come();
     }
 
     /** The cluster has agreed on something; on this node's first disk, perhaps. */
-    public void agreed() {
+    void agreed() {
         if (disk == null) {
             come();
         }
     }
 
-    /** Where the cluster knows of no disk here, this node is not to learn anything. */
+    /**
+     * Without a registered disk all is yet to be learned, so that no change counts on this node.
+     */
     private void come() {
-        if (!hasTakenDisk) {
-            return;
-        }
+        generation++;
         states.clear();
         toLearn.clear();
-        disk = shard.rings().agreed().disks().get(shard.self());
-        if (disk != null) {
-            partitions.stream().filter(this::isToCome).forEach(toLearn::add);
-            partitions.forEach(partition -> comeTo(partition, disk));
+        lost.clear();
+        due.clear();
+        fetching = 0;
+        StrongTerms terms = shard.rings().agreed().strong();
+        if (terms.areInUse()) {
+            partitions.stream()
+                    .filter(one -> lists(one).getLast().contains(shard.self()))
+                    .forEach(toLearn::add);
         }
-        left = toLearn.size();
+        publish();
+        Disk agreed = terms.disks().get(shard.self());
+        disk = agreed;
+        if (agreed != null && hasTakenDisk) {
+            partitions.forEach(partition -> comeTo(partition, agreed));
+        }
     }
 
-    private boolean isToCome(PartitionId partition) {
-        return StrongKeySpace.electorate(shard, partition).lists().getLast().contains(shard.self());
-    }
-
-    /** In how many partitions this node has not yet learned all; from any thread. */
-    public int left() {
-        return left;
-    }
-
-    private void comeTo(PartitionId partition, Disk agreed) {
-        Epoch epoch = shard.epoch();
-        shard.engine()
-                .change(
-                        partition,
-                        new ComeTo(epoch.value(), part(partition), agreed),
-                        new WhileIn<Optional<PartitionState>>(
-                                epoch, () -> comeTo(partition, agreed)) {
-                            @Override
-                            void done(Optional<PartitionState> state) {
-                                state.ifPresent(here -> came(partition, here));
-                            }
-                        });
-    }
-
-    /** Hears of an update, unless the epoch has passed; one that was not taken is made again. */
-    abstract class WhileIn<A> implements CellListener<A> {
-        private final Epoch epoch;
-        private final Runnable again;
-
-        WhileIn(Epoch epoch, Runnable again) {
-            this.epoch = epoch;
-            this.again = again;
-        }
-
-        abstract void done(A answer);
-
-        @Override
-        public void durable(A answer) {
-            if (epoch.equals(shard.epoch())) {
-                done(answer);
-            }
-        }
-
-        @Override
-        public void failed(UpdateOutcome outcome) {
-            shard.environment()
-                    .after(
-                            RETRY_NANOS,
-                            () -> {
-                                if (epoch.equals(shard.epoch())) {
-                                    again.run();
-                                }
-                            });
-        }
+    private List<List<NodeId>> lists(PartitionId partition) {
+        return StrongKeySpace.electorate(shard, partition).lists();
     }
 
     private Part part(PartitionId partition) {
-        List<List<NodeId>> lists = StrongKeySpace.electorate(shard, partition).lists();
-        if (lists.getFirst().contains(shard.self())) {
+        if (lists(partition).getFirst().contains(shard.self())) {
             return Part.MEMBER;
         }
-        return lists.getLast().contains(shard.self()) ? Part.COMING : Part.NONE;
+        return lists(partition).getLast().contains(shard.self()) ? Part.COMING : Part.NONE;
     }
 
-    private void came(PartitionId partition, PartitionState state) {
+    /** The same listener, which hears nothing once there is another epoch or disk. */
+    private <T> Consumer<T> whileCurrent(Consumer<T> listener) {
+        int begun = generation;
+        return value -> {
+            if (begun == generation) {
+                listener.accept(value);
+            }
+        };
+    }
+
+    private void comeTo(PartitionId partition, Disk agreed) {
+        long epoch = shard.epoch().value();
+        Part part = part(partition);
+        Consumer<Optional<OwnCell>> durable =
+                whileCurrent(own ->
+                        own.ifPresentOrElse(
+                                cell -> came(partition, cell, agreed), this::lostOwnCell));
+        Consumer<PartitionId> again = whileCurrent(same -> comeTo(same, agreed));
+        shard.engine()
+                .change(
+                        partition,
+                        CellUpdate.of(
+                                0, cells -> OwnCell.comeTo(cells, partition, epoch, part, agreed)),
+                        CellListener.of(
+                                durable,
+                                () ->
+                                        shard.environment()
+                                                .after(
+                                                        RETRY_NANOS,
+                                                        () -> again.accept(partition))));
+    }
+
+    private void came(PartitionId partition, OwnCell own, Disk agreed) {
+        PartitionState state = own.state();
+        if (own.disk() != agreed.id() || state == null || state.epoch() != shard.epoch().value()) {
+            return; // the cell is ahead of what this node has read of the log
+        }
         states.put(partition, state);
-        boolean isChanging = StrongKeySpace.electorate(shard, partition).lists().size() > 1;
+        boolean isChanging = lists(partition).size() > 1;
         boolean hasToLearn = !state.whole() || (isChanging && !learned.contains(partition));
-        if (isToCome(partition) && hasToLearn) {
-            new Learning(this, shard, partition, state).goOn();
+        if (toLearn.contains(partition) && hasToLearn) {
+            enqueue(
+                    new Learning(
+                            shard, partition, whileCurrent(whole -> learned(partition, whole))));
         } else {
-            learned(partition);
+            learned(partition, state);
         }
     }
 
-    /** Whether this node takes part in the partition, as far as it knows. */
-    boolean takesPart(PartitionId partition) {
-        return states.containsKey(partition);
+    private void enqueue(Learning learning) {
+        if (toLearn.contains(learning.partition())) {
+            due.add(learning);
+            fetch();
+        }
     }
 
-    /** There is nothing more to learn in the partition. */
-    void learned(PartitionId partition) {
+    private void fetch() {
+        while (fetching < MOST_FETCHING && !due.isEmpty()) {
+            fetching++;
+            Learning learning = due.remove();
+            Consumer<Long> stepped = whileCurrent(pauseNanos -> stepped(learning, pauseNanos));
+            learning.step(stepped::accept);
+        }
+    }
+
+    private void stepped(Learning learning, long pauseNanos) {
+        fetching--;
+        if (learning.isLost()
+                ? lost.add(learning.partition())
+                : lost.remove(learning.partition())) {
+            publish();
+        }
+        Consumer<Learning> again = whileCurrent(this::enqueue);
+        shard.environment().after(pauseNanos, () -> again.accept(learning));
+        fetch();
+    }
+
+    private void learned(PartitionId partition, PartitionState state) {
+        states.put(partition, state);
         learned.add(partition);
         toLearn.remove(partition);
+        publish();
+        ready.accept(partition);
+    }
+
+    private void publish() {
         left = toLearn.size();
+        lostPartitions = lost.size();
     }
 
-    /** The partition has become whole on disk. */
-    void isWhole(PartitionId partition, PartitionState state) {
-        states.put(partition, state);
-        learned(partition);
+    /** What is on disk of the partition, or null where that has not come to the shard's epoch. */
+    @Nullable PartitionState state(PartitionId partition) {
+        return states.get(partition);
     }
 
-    /** Tells one who has to learn what this node holds, if that is all there is to know. */
-    public void tell(RegisterRequest.Fetch request, Consumer<Reply> listener) {
-        PartitionState state = states.get(request.partition());
-        if (!request.epoch().equals(shard.epoch())) {
-            listener.accept(refused(request, Reason.OTHER_EPOCH));
-        } else if (state == null
-                || !state.whole()
-                || state.part() != Part.MEMBER
-                || !shard.knowsItsAge()) {
-            listener.accept(refused(request, Reason.NOT_READY));
-        } else {
-            CellScan scan =
-                    new CellScan(
-                            request.partition(),
-                            request.after(),
-                            RegisterRequest.MAX_REGISTERS,
-                            RegisterRequest.REGISTERS_BYTES);
-            shard.engine().scanCells(scan, page -> listener.accept(reply(request, state, page)));
-        }
+    /** In how many partitions this node has not yet learned all; from any thread. */
+    int left() {
+        return left;
     }
 
-    private Reply refused(RegisterRequest.Fetch request, Reason reason) {
-        return new Reply.Refused(request.id(), shard.epoch(), reason);
-    }
-
-    private Reply reply(
-            RegisterRequest.Fetch request, PartitionState state, CellScan.@Nullable Page page) {
-        if (page == null) {
-            return refused(request, Reason.OVERLOADED);
-        }
-        List<Held> registers = new ArrayList<>();
-        for (CellScan.Entry entry : page.entries()) {
-            Register register = register(entry.cell());
-            if (register == null || register.knowledge() == Knowledge.DAMAGED) {
-                // Nobody can tell what was voted for here.
-                return refused(request, Reason.STORAGE_FAILED);
-            }
-            if (register.since() == state.since() && !register.ballot().equals(Ballot.NONE)) {
-                registers.add(
-                        new Held(
-                                entry.key(),
-                                new Question.Copy(register.ballot(), register.state())));
-            }
-        }
-        return new RegisterReply.Registers(
-                request.id(), request.epoch(), registers, page.resumeAfter());
-    }
-
-    /** What a cell holds, or null where it cannot be read. */
-    static @Nullable Register register(Cell cell) {
-        try {
-            return cell instanceof Cell.Holds(byte[] content)
-                    ? RegisterCodec.decodeRegister(content)
-                    : null;
-        } catch (MalformedException e) {
-            throw new IllegalStateException("a sound cell that makes no sense", e);
-        }
+    /** Of how many of them too few replicas are left to learn from; from any thread. */
+    int lost() {
+        return lostPartitions;
     }
 }

@@ -1,121 +1,81 @@
 package coterie.replication.strong;
 
-import coterie.replication.api.StrongOutcome;
-import coterie.replication.api.StrongRequest;
 import coterie.replication.register.Answer;
-import coterie.replication.register.Outcome;
+import coterie.replication.register.Electorate;
 import coterie.replication.register.Proposal;
 import coterie.replication.register.Question;
 import coterie.replication.register.Reading;
-import coterie.replication.register.Reading.Progress;
-import coterie.replication.register.Wish;
-import coterie.replication.shard.Latencies;
+import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
-import java.util.function.Consumer;
+import java.util.List;
 
 /**
- * A client's read of a strong key: asks the replicas, and where they cannot tell what is chosen,
- * asks them once more, since a write may be on its way; then it has a round settle it. A round also
- * records the token with which the read comes, where none as high has touched the key.
+ * Answers a proposal by reading alone. It asks the nearest majority, one of them for the value and
+ * the others for their ballots, and the remaining replicas only where these differ or are late.
  */
-final class StrongRead {
+final class StrongRead implements Poll.Listener {
 
-    private static final int LOOKS = 2;
+    private final ShardContext shard;
+    private final Electorate electorate;
+    private final Reading reading;
+    private final Poll poll;
+    private final Runnable unsettled;
+    private List<NodeId> unasked = List.of();
 
-    private final StrongCoordinator coordinator;
-    private final StrongRequest request;
-    private final long deadline;
-    private final Consumer<StrongOutcome> listener;
-    private int looks;
-
+    /**
+     * @param unsettled runs where the replicas cannot tell what is chosen, or something is to
+     *     change
+     */
     StrongRead(
-            StrongCoordinator coordinator,
-            StrongRequest request,
-            Consumer<StrongOutcome> listener) {
-        this.coordinator = coordinator;
-        this.request = request;
-        this.deadline = coordinator.shard().environment().nanos() + request.timeoutNanos();
-        this.listener = listener;
+            ShardContext shard,
+            StrongReplica own,
+            Key key,
+            Proposal proposal,
+            long patienceNanos,
+            Runnable unsettled) {
+        this.shard = shard;
+        this.electorate = StrongKeySpace.electorate(shard, key);
+        this.reading = new Reading(electorate, proposal);
+        this.unsettled = unsettled;
+        this.poll = new Poll(shard, own, key, patienceNanos, this);
     }
 
     void start() {
-        looks++;
-        Proposal proposal =
-                new Proposal(
-                        new Wish.Read(request.fence()),
-                        outcome -> {
-                            if (outcome instanceof Outcome.Found(var state)) {
-                                listener.accept(KeyProposer.shown(state));
-                            } else if (outcome instanceof Outcome.Fenced(var by)) {
-                                listener.accept(new StrongOutcome.Fenced(by));
-                            }
-                        });
-        look(coordinator, request.key(), proposal, remainingNanos(), this::goOn);
+        List<NodeId> order = shard.inOrderOfAsking(electorate.members());
+        int first = electorate.majority();
+        NodeId nearest = order.getFirst();
+        unasked = order.subList(first, order.size());
+        poll.ask(
+                order.subList(0, first),
+                node -> node.equals(nearest) ? Question.Read.READ : Question.Read.OUTLINE);
+        poll.hedgeAfter(shard.latencies().hedgeAfterNanos(order.get(first - 1)));
     }
 
-    private long remainingNanos() {
-        return Math.max(1, deadline - coordinator.shard().environment().nanos());
+    @Override
+    public void askMore() {
+        List<NodeId> others = unasked.stream().filter(shard::isInReach).toList();
+        unasked = List.of();
+        poll.ask(others, _ -> Question.Read.READ);
     }
 
-    private void goOn() {
-        boolean mayHaveToRecord = request.fence() != null;
-        if (looks < LOOKS && !mayHaveToRecord) {
-            start();
-        } else {
-            coordinator.propose(request.within(remainingNanos()), listener);
+    @Override
+    public void said(NodeId from, Answer answer) {
+        Reading.Progress progress =
+                answer instanceof Answer.Known known
+                        ? reading.answered(from, known)
+                        : Reading.Progress.OPEN;
+        if (progress != Reading.Progress.OPEN) {
+            poll.stop();
+        }
+        if (progress == Reading.Progress.UNSETTLED) {
+            over();
         }
     }
 
-    /**
-     * Answers a proposal by reading alone.
-     *
-     * @param unsettled runs where the replicas cannot tell, or do not
-     */
-    static void look(
-            StrongCoordinator coordinator,
-            Key key,
-            Proposal proposal,
-            long timeoutNanos,
-            Runnable unsettled) {
-        Poll[] poll = new Poll[1];
-        Reading reading =
-                new Reading(StrongKeySpace.electorate(coordinator.shard(), key), proposal);
-        poll[0] =
-                new Poll(
-                        coordinator.shard(),
-                        coordinator.replica(),
-                        key,
-                        Question.Read.READ,
-                        Latencies.patienceNanos(timeoutNanos),
-                        new Poll.Listener() {
-                            private boolean isOver;
-
-                            @Override
-                            public void said(NodeId from, Answer answer) {
-                                if (!isOver && answer instanceof Answer.Known known) {
-                                    conclude(reading.answered(from, known));
-                                }
-                            }
-
-                            private void conclude(Progress progress) {
-                                if (progress != Progress.OPEN) {
-                                    isOver = true;
-                                    poll[0].stop();
-                                }
-                                if (progress == Progress.UNSETTLED) {
-                                    unsettled.run();
-                                }
-                            }
-
-                            @Override
-                            public void over() {
-                                if (!isOver) {
-                                    isOver = true;
-                                    unsettled.run();
-                                }
-                            }
-                        });
-        poll[0].start();
+    /** A proposer may be in the middle of a step, so it hears of this in a turn of its own. */
+    @Override
+    public void over() {
+        shard.environment().after(0, unsettled);
     }
 }

@@ -2,11 +2,10 @@
  * Serves strong keys: carries the questions of {@link coterie.replication.register} between nodes,
  * and sees to it that what a replica has promised is durable before it is told.
  *
- * <p>Read {@link coterie.replication.strong.StrongCoordinator}, to which clients' requests come;
- * {@link coterie.replication.strong.KeyProposer}, which changes a key; {@link
- * coterie.replication.strong.StrongReplica}, which keeps this node's registers; and {@link
- * coterie.replication.strong.StrongListing}, by which {@link
- * coterie.replication.request.ListOperation} lists them. Nothing here knows of ordinary keys.
+ * <p>{@link coterie.replication.strong.StrongShard} is the door. A request goes through {@code
+ * StrongCoordinator} to {@code StrongRead} or {@code KeyProposer}, and from there to each {@code
+ * StrongReplica}. {@code StrongPartitions} and {@code Learning} follow the ring; {@code Sweep}
+ * repairs and collects. Nothing here knows of ordinary keys.
  */
 @NullMarked
 package coterie.replication.strong;

@@ -100,7 +100,8 @@ class AgreedStateTest {
                                 .isEqualTo(state);
                         assertThat(state.addresses().keySet())
                                 .isEqualTo(state.membership().states().keySet());
-                        assertThat(state.addresses().keySet()).containsAll(state.disks().keySet());
+                        assertThat(state.addresses().keySet())
+                                .containsAll(state.strong().disks().keySet());
                     }
                 });
     }
@@ -173,10 +174,16 @@ class AgreedStateTest {
 
         String hex = HexFormat.of().formatHex(AgreedCodec.encode(plain)).substring(2);
         assertThat(HexFormat.of().formatHex(AgreedCodec.encode(known)))
-                .isEqualTo("03" + hex + "00" + "01" + "026e31" + "000000000000dead" + "00");
+                .isEqualTo("03" + hex + "00" + "030001" + "026e31" + "000000000000dead" + "0000");
         assertThat(HexFormat.of().formatHex(AgreedCodec.encode(replaced)))
                 .isEqualTo(
-                        "0302" + hex.substring(2) + "00" + "01" + "026e31" + "f".repeat(16) + "02");
+                        "0302"
+                                + hex.substring(2)
+                                + "00"
+                                + "030001"
+                                + "026e31"
+                                + "f".repeat(16)
+                                + "0200");
         assertThat(HexFormat.of().formatHex(AgreedCodec.encode(first)))
                 .isEqualTo("01" + "0a" + "026e31" + "000000000000dead");
         Command name = new Command.Identify(new ClusterId("00000000deadbeef"));
@@ -186,22 +193,22 @@ class AgreedStateTest {
                                 + hex
                                 + "10"
                                 + "30303030303030306465616462656566"
-                                + "01"
+                                + "030001"
                                 + "026e31"
                                 + "000000000000dead"
-                                + "00");
+                                + "0000");
     }
 
     @Test
     void anotherDiskOfAMemberBeginsAnEpochAndItsFirstOneDoesNot() {
         AgreedState none = founding(3, 8);
         AgreedState first = none.apply(new Command.SetDisk(id(2), 5)).state();
-        assertThat(first.disks()).containsExactly(Map.entry(id(2), new Disk(5, null)));
+        assertThat(first.strong().disks()).containsExactly(Map.entry(id(2), new Disk(5, null)));
         assertThat(first.membership()).isEqualTo(none.membership());
         assertThat(first.apply(new Command.SetDisk(id(2), 5)).state()).isEqualTo(first);
 
         AgreedState second = first.apply(new Command.SetDisk(id(2), 6)).state();
-        assertThat(second.disks()).containsEntry(id(2), new Disk(6, new Epoch(2)));
+        assertThat(second.strong().disks()).containsEntry(id(2), new Disk(6, new Epoch(2)));
         assertThat(second.membership().epoch()).isEqualTo(new Epoch(2));
         assertThat(second.apply(new Command.SetDisk(id(2), 6)).state()).isEqualTo(second);
 
@@ -210,6 +217,7 @@ class AgreedStateTest {
                 .isEqualTo(Verdict.Reason.UNKNOWN_MEMBER);
         assertThat(
                         after(second, new Command.Begin(new RingChange.Leave(id(2), true), null))
+                                .strong()
                                 .disks())
                 .isEmpty();
     }

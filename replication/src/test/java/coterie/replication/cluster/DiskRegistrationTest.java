@@ -45,7 +45,8 @@ class DiskRegistrationTest {
         rehearsal.propose(N1, new Command.SetDisk(N2, 5));
         rehearsal.run(30 * SECOND);
 
-        assertThat(state(rehearsal, N1).disks()).containsExactly(Map.entry(N2, new Disk(5, null)));
+        assertThat(state(rehearsal, N1).strong().disks())
+                .containsExactly(Map.entry(N2, new Disk(5, null)));
         assertThat(isRegistered(rehearsal, N2)).isFalse();
     }
 
@@ -62,7 +63,8 @@ class DiskRegistrationTest {
         assertThat(isRegistered(rehearsal, N2)).isFalse();
         rehearsal.run(SECOND);
         assertThat(isRegistered(rehearsal, N2)).isTrue();
-        assertThat(state(rehearsal, N1).disks()).containsEntry(N2, new Disk(6, new Epoch(2)));
+        assertThat(state(rehearsal, N1).strong().disks())
+                .containsEntry(N2, new Disk(6, new Epoch(2)));
         assertThat(state(rehearsal, N1).membership().epoch()).isEqualTo(new Epoch(2));
 
         rehearsal.crash(N2);
@@ -93,10 +95,11 @@ class DiskRegistrationTest {
         rehearsal.allUnderstand = false;
         rehearsal.replaceDisk(N2, 5);
         rehearsal.run(60 * SECOND);
-        assertThat(state(rehearsal, N1).disks()).isEmpty();
+        assertThat(state(rehearsal, N1).strong().disks()).isEmpty();
 
         rehearsal.allUnderstand = true;
-        rehearsal.run(25 * SECOND);
+        assertThat(rehearsal.life(N2).registration.wantStrongKeys()).isTrue();
+        rehearsal.run(SECOND);
         assertThat(isRegistered(rehearsal, N2)).isTrue();
 
         rehearsal.allUnderstand = false;
@@ -114,7 +117,8 @@ class DiskRegistrationTest {
         rehearsal.run(5 * SECOND);
 
         assertThat(isRegistered(rehearsal, N2)).isTrue();
-        assertThat(state(rehearsal, N1).disks()).containsEntry(N2, new Disk(6, new Epoch(3)));
+        assertThat(state(rehearsal, N1).strong().disks())
+                .containsEntry(N2, new Disk(6, new Epoch(3)));
     }
 
     @Test
@@ -148,5 +152,19 @@ class DiskRegistrationTest {
         assertThat(after.epoch()).isEqualTo(before.epoch().next());
         assertThat(after.undertaking()).isEqualTo(before.undertaking());
         assertThat(after.undertaking()).extracting(Undertaking::step).isEqualTo(step);
+    }
+
+    @Test
+    void theCopiesAreAgreedOnAtOnceAndTheDisksWhenAClientAsks() {
+        Rehearsal rehearsal = met(3);
+        List.of(N1, N2, N3).forEach(node -> rehearsal.life(node).registration.diskIs(5));
+        rehearsal.run(30 * SECOND);
+        assertThat(state(rehearsal, N1).strong().copies()).isEqualTo(3);
+        assertThat(state(rehearsal, N1).strong().areInUse()).isFalse();
+
+        assertThat(rehearsal.life(N2).registration.wantStrongKeys()).isTrue();
+        rehearsal.run(SECOND);
+
+        assertThat(state(rehearsal, N1).strong().disks()).containsOnlyKeys(N1, N2, N3);
     }
 }

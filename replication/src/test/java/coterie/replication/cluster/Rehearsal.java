@@ -141,6 +141,7 @@ final class Rehearsal {
         Understudy life = lives.get(node);
         if (life != null) {
             life.registration.diskIs(id);
+            boolean _ = life.registration.wantStrongKeys();
         }
     }
 

@@ -41,7 +41,7 @@ final class Understudy implements Environment, AgreementListener, RingPort {
         this.agreement = new Agreement(self, found, this::save, this, this);
         this.duties = new RingDuties(self, agreement, this, this, Rehearsal.SETTINGS);
         this.registration =
-                new DiskRegistration(self, agreement, this, () -> rehearsal.allUnderstand);
+                new DiskRegistration(self, agreement, this, 3, () -> rehearsal.allUnderstand);
         this.adopted = agreement.state();
     }
 

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Some contenders who take, renew, release and forget one lock through several nodes. Every clock
@@ -27,11 +28,13 @@ final class Contention {
     private final List<Locks> nodes = new ArrayList<>();
     private final List<Contender> contenders = new ArrayList<>();
 
-    Contention(long seed) {
+    Contention(long seed, @Nullable LockFault fault) {
         this.random = new SplittableRandom(seed);
         this.world = new LockWorld(random.split(), this::delay, this::fate);
+        world.fault = fault;
+        double haste = fault == LockFault.FACTOR_1_01 ? 1.03 / 1.01 : 1;
         for (int i = 0; i < 3; i++) {
-            nodes.add(new Locks(world.port(rate())));
+            nodes.add(new Locks(world.port(haste * rate())));
             contenders.add(new Contender("c" + i, rate()));
         }
     }
@@ -132,7 +135,9 @@ final class Contention {
                 return;
             }
             token = held.token();
-            untilNanos = Math.max(untilNanos, sentNanos + held.ttl().toNanos());
+            long fromNanos =
+                    world.fault == LockFault.COUNT_FROM_ANSWER ? world.clock(rate) : sentNanos;
+            untilNanos = Math.max(untilNanos, fromNanos + held.ttl().toNanos());
             if (believes()) {
                 assertThat(contenders.stream().filter(Contender::believes).map(c -> c.name))
                         .containsExactly(name);
@@ -148,8 +153,10 @@ final class Contention {
 
         private void release() {
             untilNanos = Long.MIN_VALUE;
+            long named =
+                    world.fault == LockFault.RELEASE_ANY ? world.states.getLast().token() : token;
             ask(
-                    new LockRequest.Release(NAME, token),
+                    new LockRequest.Release(NAME, named),
                     _ -> world.after(random.nextLong(5 * SECOND), this::take));
         }
     }

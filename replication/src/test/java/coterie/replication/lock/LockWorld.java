@@ -13,6 +13,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -49,6 +50,8 @@ final class LockWorld {
     private final Supplier<Fate> fates;
     private long nowNanos;
     private long numbers;
+
+    @Nullable LockFault fault;
 
     /** Every state that any lock has had. */
     final List<LockState> states = new ArrayList<>();
@@ -142,16 +145,23 @@ final class LockWorld {
             return present == null ? StrongOutcome.Absent.ABSENT : present;
         }
         Version version = present == null ? null : present.version();
-        if (!holds(change.condition(), version)) {
+        LockState after =
+                state(
+                        Objects.requireNonNull(
+                                change.content(), "a lock was deleted, and its tokens with it"));
+        long token = present == null ? 0 : state(present.content()).token();
+        boolean isBlind = fault == LockFault.JUDGED_BEFORE && after.token() == token + 1;
+        if (!holds(change.condition(), version) && !isBlind) {
             return new StrongOutcome.ConditionFailed(version);
         }
-        Content content = change.content();
-        if (content == null) {
-            throw new AssertionError("a lock was deleted, and its tokens with it");
+        boolean isUnseen =
+                fault == LockFault.WATCH_GOES_ON && after.isHeld() && after.token() == token;
+        Version next = isUnseen && version != null ? version : new Version(1, ++numbers);
+        values.put(request.key(), new StrongOutcome.Found(next, after.encode()));
+        if (fault == LockFault.TOKEN_RESTARTS && !after.isHeld()) {
+            values.remove(request.key());
         }
-        Version next = new Version(1, ++numbers);
-        values.put(request.key(), new StrongOutcome.Found(next, content));
-        states.add(state(content));
+        states.add(after);
         return new StrongOutcome.Changed(next);
     }
 

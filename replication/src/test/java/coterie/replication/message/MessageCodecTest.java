@@ -59,6 +59,8 @@ class MessageCodecTest {
         assertThat(kinds)
                 .containsExactlyInAnyOrder(
                         "Ask",
+                        "Compare",
+                        "Behind",
                         "Fetch",
                         "Registers",
                         "ListRegisters",

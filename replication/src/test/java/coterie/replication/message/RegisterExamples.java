@@ -9,6 +9,8 @@ import coterie.replication.register.Condition;
 import coterie.replication.register.Fence;
 import coterie.replication.register.Memory;
 import coterie.replication.register.Question;
+import coterie.replication.register.Receipts;
+import coterie.replication.register.RequestId;
 import coterie.replication.register.State;
 import coterie.replication.register.Version;
 import coterie.ring.Epoch;
@@ -17,6 +19,8 @@ import coterie.ring.PartitionId;
 import coterie.ring.property.Gen;
 import coterie.storage.version.Content;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.random.RandomGenerator.SplittableGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -73,12 +77,21 @@ final class RegisterExamples {
                 random.nextBoolean() ? version(random) : null,
                 maybe(random),
                 fence(random),
-                new Memory(runs, ballot(random)));
+                new Memory(runs, ballot(random)),
+                random.nextBoolean() ? Receipts.NONE : receipts(random));
+    }
+
+    private static Receipts receipts(SplittableGenerator random) {
+        RequestId id = new RequestId(random.nextLong(), random.nextLong(), random.nextLong());
+        Version version = random.nextBoolean() ? version(random) : null;
+        return new Receipts(
+                List.of(new Receipts.Receipt(id, ballot(random), random.nextBoolean(), version)),
+                ballot(random));
     }
 
     private static Question question(SplittableGenerator random) {
         return switch (random.nextInt(6)) {
-            case 0 -> Question.Read.READ;
+            case 0 -> random.nextBoolean() ? Question.Read.READ : Question.Read.OUTLINE;
             case 1 -> new Question.Prepare(ballot(random));
             case 2 -> new Question.Copy(ballot(random), state(random));
             case 3 -> new Question.Hold(ballot(random));
@@ -109,13 +122,17 @@ final class RegisterExamples {
                     case 2 -> new Condition.Unchanged(version(random));
                     default -> null;
                 };
-        return condition == null ? null : new Change(condition, maybe(random));
+        String id = random.nextBoolean() ? LOCKS.from(random) : null;
+        return condition == null ? null : new Change(condition, maybe(random), id);
     }
 
     private static StrongOutcome outcome(SplittableGenerator random) {
         return switch (random.nextInt(6)) {
             case 0 -> new StrongOutcome.Found(version(random), content(random));
-            case 1 -> StrongOutcome.Absent.ABSENT;
+            case 1 ->
+                    random.nextBoolean()
+                            ? StrongOutcome.Absent.ABSENT
+                            : StrongOutcome.IdInUse.ID_IN_USE;
             case 2 -> new StrongOutcome.Changed(random.nextBoolean() ? version(random) : null);
             case 3 ->
                     new StrongOutcome.ConditionFailed(
@@ -127,7 +144,14 @@ final class RegisterExamples {
 
     static Message message(long id, Epoch epoch, SplittableGenerator random) {
         int timeoutMillis = random.nextInt(Integer.MAX_VALUE);
-        return switch (random.nextInt(8)) {
+        return switch (random.nextInt(10)) {
+            case 8 ->
+                    new RegisterRequest.Compare(
+                            id,
+                            epoch,
+                            PartitionId.of(7),
+                            new TreeMap<>(Map.of(KEYS.from(random), ballot(random))));
+            case 9 -> new RegisterReply.Behind(id, epoch, List.of(KEYS.from(random)));
             case 6 ->
                     new RegisterRequest.ListRegisters(
                             new Request.ListKeys(
@@ -155,7 +179,8 @@ final class RegisterExamples {
                             id,
                             epoch,
                             PartitionId.of(random.nextInt(4_096)),
-                            random.nextBoolean() ? KEYS.from(random) : null);
+                            random.nextBoolean() ? KEYS.from(random) : null,
+                            random.nextBoolean());
             case 5 ->
                     new RegisterReply.Registers(
                             id,

@@ -12,6 +12,8 @@ import coterie.replication.register.Condition;
 import coterie.replication.register.Fence;
 import coterie.replication.register.Memory;
 import coterie.replication.register.Question;
+import coterie.replication.register.Receipts;
+import coterie.replication.register.RequestId;
 import coterie.replication.register.State;
 import coterie.replication.register.Version;
 import coterie.ring.Epoch;
@@ -22,6 +24,8 @@ import coterie.storage.codec.Output;
 import coterie.storage.version.Content;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /** The bytes of messages about strong keys, for keeps, as {@link MessageLayoutTest} has others. */
@@ -88,12 +92,12 @@ class RegisterLayoutTest {
 
     @Test
     void layOutWhatIsHandedOver() {
-        Change change = new Change(new Condition.Unchanged(VERSION), CONTENT);
+        Change change = new Change(new Condition.Unchanged(VERSION), CONTENT, "i");
         assertLayout(
                 new RegisterRequest.Propose(0x102, EPOCH, KEY, change, FENCE, 1_000),
                 "21"
                         + (HEAD + KEY_BYTES + "000003e8")
-                        + ("03" + VERSION_BYTES + CONTENT_BYTES + FENCE_BYTES));
+                        + ("03" + VERSION_BYTES + CONTENT_BYTES + "0169" + FENCE_BYTES));
         assertLayout(
                 new RegisterRequest.Propose(0x102, EPOCH, KEY, null, null, 1_000),
                 "21" + HEAD + KEY_BYTES + "000003e8" + "00" + "00");
@@ -130,5 +134,35 @@ class RegisterLayoutTest {
         byte[] frame = HexFormat.of().parseHex("b3" + HEAD + "0100");
         assertThatThrownBy(() -> MessageCodec.decode(frame, 0, frame.length))
                 .isInstanceOf(MalformedException.class);
+    }
+
+    @Test
+    void layOutComparisons() {
+        assertLayout(
+                new RegisterRequest.Compare(
+                        0x102, EPOCH, new PartitionId(63), new TreeMap<>(Map.of(KEY, BALLOT))),
+                "24" + HEAD + "003f" + "01" + KEY_BYTES + BALLOT_BYTES);
+        assertLayout(
+                new RegisterReply.Behind(0x102, EPOCH, List.of(KEY)),
+                "b4" + HEAD + "01" + KEY_BYTES);
+    }
+
+    @Test
+    void layOutReceipts() {
+        Receipts.Receipt receipt =
+                new Receipts.Receipt(new RequestId(1, 2, 3), BALLOT, true, VERSION);
+        State state =
+                new State(
+                        VERSION,
+                        CONTENT,
+                        FENCE,
+                        STATE.memory(),
+                        new Receipts(List.of(receipt), BALLOT));
+        String id = "0000000000000001" + "0000000000000002" + "0000000000000003";
+        assertLayout(
+                new RegisterReply.Said(0x102, EPOCH, new Answer.Known(BALLOT, true, true, state)),
+                ("b0" + HEAD + "0003" + BALLOT_BYTES)
+                        + ("05" + STATE_BYTES.substring(2))
+                        + (BALLOT_BYTES + "01" + "03" + id + BALLOT_BYTES + VERSION_BYTES));
     }
 }

@@ -129,7 +129,12 @@ final class Clients {
             case Outcome.NotDone _ -> request.isNothingDone = true;
             case Outcome.Unknown _ ->
                     request.isNothingDone = cluster.has(RegisterFault.SURE_FAILURE);
-            case Outcome.Found _, Outcome.ConditionFailed _, Outcome.Fenced _, Outcome.Written _ ->
+            case Outcome.Found _,
+                    Outcome.ConditionFailed _,
+                    Outcome.Fenced _,
+                    Outcome.Written _,
+                    Outcome.IdInUse _,
+                    Outcome.AskArchive _ ->
                     request.ended = ended(cluster.time(), outcome);
         }
     }
@@ -161,18 +166,21 @@ final class Clients {
         return history;
     }
 
-    static Ended ended(long at, Outcome outcome) {
+    private Ended ended(long at, Outcome outcome) {
         return switch (outcome) {
-            case Outcome.Found(State state) -> new Ended(at, false, shown(state));
-            case Outcome.ConditionFailed(State state) -> new Ended(at, false, shown(state));
+            case Outcome.Found(State state) -> new Ended(at, false, nameOf(state));
+            case Outcome.ConditionFailed failed -> new Ended(at, false, writerOf(failed.present()));
             case Outcome.Fenced _ -> new Ended(at, false, Linearizability.FENCED);
             case Outcome.Written _ -> new Ended(at, true, 0);
-            case Outcome.Unknown _, Outcome.NotDone _ ->
+            case Outcome.Unknown _, Outcome.NotDone _, Outcome.IdInUse _, Outcome.AskArchive _ ->
                     throw new IllegalArgumentException("no answer: " + outcome);
         };
     }
 
-    private static long shown(State state) {
-        return nameOf(state);
+    private long writerOf(@Nullable Version version) {
+        return versions.descendingKeySet().stream()
+                .filter(name -> versionOf(name).equals(version))
+                .findFirst()
+                .orElse(0L);
     }
 }

@@ -83,7 +83,7 @@ class JudgementTest {
         put(FIRST, LOW);
 
         assertThat(judge(new Wish.Write(SECOND, Condition.Absent.ABSENT, CONTENT, HIGH)))
-                .isEqualTo(new Outcome.ConditionFailed(state));
+                .isEqualTo(new Outcome.ConditionFailed(FIRST));
         assertThat(state.version()).isEqualTo(FIRST);
         assertThat(state.fence()).isEqualTo(HIGH);
     }

@@ -1,6 +1,8 @@
 package coterie.replication.register;
 
 import java.util.ArrayDeque;
+import java.util.BitSet;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
@@ -12,11 +14,11 @@ import org.jspecify.annotations.Nullable;
  * between its beginning and its end (Wing and Gong 1993, with Lowe's memory of what was tried).
  *
  * <p>A write of unknown outcome may stand anywhere after its beginning, or nowhere. The search is
- * exponential in how many requests overlap, and bounded to {@value #MOST} of them.
+ * exponential in how many requests overlap, and fails after {@value #MOST_TRIED} states.
  */
 public final class Linearizability {
 
-    public static final int MOST = 62;
+    private static final int MOST_TRIED = 2_000_000;
 
     /** What a request was shown that was refused for its token. */
     public static final long FENCED = -1;
@@ -68,7 +70,7 @@ public final class Linearizability {
      */
     public record Ended(long at, boolean succeeded, long shown) {}
 
-    private record Tried(long done, long value, long token) {}
+    private record Tried(BitSet done, long value, long token) {}
 
     private Linearizability() {}
 
@@ -90,24 +92,23 @@ public final class Linearizability {
                                 one.wanted() instanceof Wanted.Touch
                                         ? one.token() > leastFenced
                                         : mayMatter(one, seen))
+                        .sorted(Comparator.comparingLong(Request::began))
                         .toList();
-        if (requests.size() > MOST) {
-            throw new IllegalArgumentException(requests.size() + " requests, over " + MOST);
-        }
-        long must = 0;
-        for (int i = 0; i < requests.size(); i++) {
-            must |= requests.get(i).ended() != null ? 1L << i : 0;
-        }
         Set<Tried> tried = new HashSet<>();
         Deque<Tried> open = new ArrayDeque<>();
-        open.push(new Tried(0, 0, 0));
+        open.push(new Tried(new BitSet(), 0, 0));
         while (!open.isEmpty()) {
             Tried next = open.pop();
-            if ((next.done() & must) == must) {
+            long firstEnd = firstEnd(requests, next.done());
+            if (firstEnd == Long.MAX_VALUE) {
                 return true;
             }
+            if (tried.size() == MOST_TRIED) {
+                throw new IllegalArgumentException(
+                        "too many of " + requests.size() + " requests overlap");
+            }
             if (tried.add(next)) {
-                goOn(requests, next, open);
+                goOn(requests, next, firstEnd, open);
             }
         }
         return false;
@@ -128,23 +129,36 @@ public final class Linearizability {
                 || (request.write() != 0 && seen.contains(request.write()));
     }
 
-    private static void goOn(List<Request> requests, Tried tried, Deque<Tried> open) {
-        long firstEnd = Long.MAX_VALUE;
-        for (int i = 0; i < requests.size(); i++) {
+    /** When the first of the answered requests that have no place yet ended. */
+    private static long firstEnd(List<Request> requests, BitSet done) {
+        long first = Long.MAX_VALUE;
+        for (int i = done.nextClearBit(0);
+                i < requests.size() && requests.get(i).began() <= first;
+                i = done.nextClearBit(i + 1)) {
             Ended ended = requests.get(i).ended();
-            if ((tried.done() >> i & 1) == 0 && ended != null) {
-                firstEnd = Math.min(firstEnd, ended.at());
-            }
+            first = ended == null ? first : Math.min(first, ended.at());
         }
-        for (int i = 0; i < requests.size(); i++) {
+        return first;
+    }
+
+    private static void goOn(
+            List<Request> requests, Tried tried, long firstEnd, Deque<Tried> open) {
+        // Deletes of unknown outcome with one token are alike, so only the oldest is tried.
+        Set<Long> deletes = new HashSet<>();
+        for (int i = tried.done().nextClearBit(0);
+                i < requests.size() && requests.get(i).began() <= firstEnd;
+                i = tried.done().nextClearBit(i + 1)) {
             Request request = requests.get(i);
-            if ((tried.done() >> i & 1) == 0 && request.began() <= firstEnd) {
-                boolean isLower = request.token() != 0 && request.token() < tried.token();
-                long after = isLower ? tried.value() : after(request, tried.value());
-                if (after >= 0 && isLower == isFenced(request)) {
-                    long token = Math.max(tried.token(), request.token());
-                    open.push(new Tried(tried.done() | 1L << i, after, token));
-                }
+            boolean isAlike =
+                    request.ended() == null
+                            && request.wanted() instanceof Wanted.Delete
+                            && !deletes.add(request.token());
+            boolean isLower = request.token() != 0 && request.token() < tried.token();
+            long after = isLower ? tried.value() : after(request, tried.value());
+            if (!isAlike && after >= 0 && isLower == isFenced(request)) {
+                BitSet done = (BitSet) tried.done().clone();
+                done.set(i);
+                open.push(new Tried(done, after, Math.max(tried.token(), request.token())));
             }
         }
     }

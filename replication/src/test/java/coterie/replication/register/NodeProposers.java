@@ -90,7 +90,10 @@ final class NodeProposers {
     }
 
     void submit(String key, Proposal proposal) {
-        if (proposal.wish() instanceof Wish.Read) {
+        Proposer.Chosen cached = has(RegisterFault.READ_CACHE) ? proposer(key).chosen : null;
+        if (cached != null && proposal.wish().equals(new Wish.Read(null))) {
+            proposal.answer(new Outcome.Found(cached.state()));
+        } else if (proposal.wish() instanceof Wish.Read) {
             boolean joins = has(RegisterFault.READ_JOINS) && !readings.isEmpty();
             if (joins && readings.getLast() instanceof Joined joined && joined.key.equals(key)) {
                 joined.more.add(proposal);

@@ -86,7 +86,7 @@ class ProposerTest {
 
         Answer.Known known = (Answer.Known) replica.answer(Question.Read.READ);
         assertThat(known.state().version()).isEqualTo(new Version(1, 3));
-        assertThat(proposer.isIdle()).isTrue();
+        assertThat(proposer.isBusy()).isFalse();
     }
 
     private State held() {

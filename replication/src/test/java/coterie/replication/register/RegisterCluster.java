@@ -140,7 +140,7 @@ final class RegisterCluster {
         } else if (letter.answer() != null) {
             node.take(letter);
         } else if (!node.isBlank
-                && letter.epoch() >= node.epoch
+                && letter.epoch() >= node.epoch - (has(RegisterFault.DRAFT_RING) ? 1 : 0)
                 && members(letter.epoch()).contains(letter.to())) {
             serve(node, letter);
         }

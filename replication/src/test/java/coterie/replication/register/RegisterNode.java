@@ -197,9 +197,11 @@ final class RegisterNode {
                 IntStream.rangeClosed(epoch + 1, next)
                         .anyMatch(each -> cluster.ring(each).renewed() == number);
         boolean hasSlept = next > epoch + 1;
+        boolean wasInLists =
+                IntStream.range(epoch, next).allMatch(each -> cluster.ring(each).has(number));
         PartitionState before = partition;
         epoch = next;
-        partition = before.comeTo(next, part(now), hasNewDisk);
+        partition = before.comeTo(next, part(now), wasInLists && !hasNewDisk);
         isBlank &= !hasNewDisk;
         boolean begins = now.isChanging() && !old.isChanging();
         if (partition.since() != before.since() || begins || hasSlept) {

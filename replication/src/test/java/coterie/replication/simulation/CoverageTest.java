@@ -39,6 +39,10 @@ class CoverageTest {
                     Event.LEASE_MISSING,
                     Event.REPLANNED);
 
+    /** {@link StrongKeysSimulationTest} sees to it. */
+    static final Set<Event> OF_STRONG_KEYS =
+            EnumSet.range(Event.STRONG_ROUND, Event.STRONG_RECEIPTS_ARCHIVED);
+
     /** Cannot come of a correct history: the faults see it. */
     private static final Set<Event> SEEN_WITH_FAULTS = EnumSet.of(Event.REPLICAS_DIVERGED);
 
@@ -47,6 +51,7 @@ class CoverageTest {
         Set<Event> unseen = EnumSet.allOf(Event.class);
         unseen.removeAll(SEEN_ELSEWHERE);
         unseen.removeAll(OF_CHANGES);
+        unseen.removeAll(OF_STRONG_KEYS);
         unseen.removeAll(SEEN_WITH_FAULTS);
         Set<Mishap> spared = EnumSet.allOf(Mishap.class);
         for (long seed = 1; seed <= SEEDS && !(unseen.isEmpty() && spared.isEmpty()); seed++) {

@@ -121,7 +121,7 @@ final class NodeProcess {
     void registerDisk() {
         SimulatedAgreement part = agreement;
         if (part != null) {
-            run(() -> node.findDisk(part.registration()::diskIs));
+            run(() -> node.findDisk(part.registration()));
         }
     }
 

@@ -81,6 +81,8 @@ final class Shorthand {
             case Request.Probe _ -> "Probe";
             case RegisterRequest.Ask ask ->
                     ask.question().getClass().getSimpleName() + " " + ask.key();
+            case RegisterRequest.Compare compare -> "compare " + compare.ballots();
+            case RegisterReply.Behind behind -> "behind in " + behind.keys();
             case RegisterRequest.Fetch fetch -> "Fetch of " + fetch.partition();
             case RegisterReply.Registers page -> "Registers, " + page.registers().size();
             case RegisterRequest.ListRegisters(var keys) ->

@@ -48,7 +48,12 @@ final class SimulatedAgreement implements AgreementListener {
                         this);
         this.state = Objects.requireNonNull(agreement.state());
         this.registration =
-                new DiskRegistration(process.self(), agreement, environment, () -> true);
+                new DiskRegistration(
+                        process.self(),
+                        agreement,
+                        environment,
+                        cluster.scenario().seed() % 4 == 0 ? 5 : 3,
+                        () -> true);
     }
 
     Agreement agreement() {

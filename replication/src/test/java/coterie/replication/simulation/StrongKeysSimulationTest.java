@@ -2,10 +2,11 @@ package coterie.replication.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.replication.shard.Event;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
-import java.util.SplittableRandom;
-import java.util.function.LongFunction;
+import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -14,59 +15,65 @@ import org.junit.jupiter.api.Test;
  */
 class StrongKeysSimulationTest {
 
-    private static final int SEEDS = 30;
+    private static final int SEEDS = 40;
     private static final int LONG_SEEDS = 50_000;
-    private static final int CHANGING_SEEDS = 10;
+
+    /** One seed in so many changes the ring several times in a row. */
+    private static final int SHARE_OF_CHANGES = 5;
+
     private static final int CHANGES = 3;
 
-    private static void run(int seeds, LongFunction<Scenario> scenarios) {
+    private final Set<Event> seen = EnumSet.noneOf(Event.class);
+
+    private void run(long first, long last) {
+        List<String> wrong = new ArrayList<>();
         long answered = 0;
-        for (long seed = 1; seed <= seeds; seed++) {
-            List<StrongClients> clients = new ArrayList<>();
-            long each = seed;
-            Simulation.Result result =
-                    Simulation.run(
-                            scenarios.apply(seed),
-                            (_, _, _) -> {},
-                            director -> {
-                                director.cluster().beginStrongKeys();
-                                StrongClients strong =
-                                        new StrongClients(
-                                                director.cluster(), new SplittableRandom(each));
-                                clients.add(strong);
-                                strong.start();
-                            });
-            // Where too many replicas are lost a change of the ring waits for them, for ever.
-            if (result.scenario().turnover().changes() == 0) {
-                assertThat(result.violations()).as("seed %d", seed).isEmpty();
+        long losses = 0;
+        for (long seed = first; seed <= last; seed++) {
+            List<StrongPlot> plots = new ArrayList<>();
+            seen.addAll(run(seed, plots).marks().keySet());
+            StrongPlot plot = plots.getFirst();
+            for (String one : plot.finish()) {
+                wrong.add("seed " + seed + ": " + one);
             }
-            // No rule finds every folder that was put back from an older copy.
-            if (!result.mishaps().contains(Mishap.DISK_PUT_BACK)) {
-                StrongClients strong = clients.getFirst();
-                assertThat(strong.broken())
-                        .as(
-                                "seed %d: %s",
-                                seed, strong.broken().stream().map(strong::describe).toList())
-                        .isEmpty();
-                answered += strong.answered();
-            }
+            answered += plot.answered();
+            losses += plot.hasAcceptedLoss() ? 1 : 0;
         }
-        assertThat(answered).isGreaterThan(20L * seeds);
+        assertThat(wrong).isEmpty();
+        assertThat(answered).isGreaterThan(50 * (last - first));
+        assertThat(losses)
+                .as("runs in which a loss was accepted")
+                .isLessThanOrEqualTo(1 + (last - first) / 8);
+    }
+
+    private static Simulation.Result run(long seed, List<StrongPlot> plots) {
+        Scenario scenario =
+                Scenario.ofChanges(seed, seed % SHARE_OF_CHANGES == 0 ? CHANGES : 0, Fault.NONE);
+        return Simulation.run(
+                scenario,
+                (_, _, _) -> {},
+                director -> {
+                    plots.add(new StrongPlot(director.cluster()));
+                    plots.getLast().start();
+                });
     }
 
     @Test
     void everyHistoryIsExplainedByAnOrder() {
-        run(SEEDS, seed -> Scenario.ofChanges(seed, 0, Fault.NONE));
+        run(1, SEEDS);
+
+        assertThat(seen).containsAll(CoverageTest.OF_STRONG_KEYS);
     }
 
     @Test
     @Tag("long")
     void everyHistoryOfManySeedsIsExplainedByAnOrder() {
-        run(LONG_SEEDS, seed -> Scenario.ofChanges(seed, 0, Fault.NONE));
+        run(Long.getLong("strong.first", 1), Long.getLong("strong.last", LONG_SEEDS));
     }
 
     @Test
-    void everyHistoryIsExplainedByAnOrderThroughChangesOfTheRing() {
-        run(CHANGING_SEEDS, seed -> Scenario.ofChanges(seed, CHANGES, Fault.NONE));
+    void theSameSeedMakesTheSameRun() {
+        assertThat(run(15, new ArrayList<>()).traceHash())
+                .isEqualTo(run(15, new ArrayList<>()).traceHash());
     }
 }

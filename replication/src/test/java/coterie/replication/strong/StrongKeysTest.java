@@ -13,9 +13,12 @@ import coterie.replication.api.StrongOutcome.Fenced;
 import coterie.replication.api.StrongOutcome.Found;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.StrongRequest.Change;
+import coterie.replication.message.RegisterRequest;
 import coterie.replication.register.Condition;
 import coterie.replication.register.Fence;
+import coterie.replication.register.Question;
 import coterie.replication.register.Version;
+import coterie.replication.shard.Event;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.version.Content;
@@ -204,5 +207,19 @@ class StrongKeysTest {
         for (String node : List.of("n1", "n2", "n3", "n4", "n5")) {
             assertThat(done(node, null)).isEqualTo(new Found(version, text("n4 at 2")));
         }
+    }
+
+    @Test
+    void aSecondWriteTakesOneRoundAndAReadOneQuestion() {
+        String proposer = StrongTroupe.primaries(troupe, "k").getFirst();
+        StrongTroupe.change(troupe, proposer, "k", "one");
+        StrongTroupe.change(troupe, proposer, "k", "two");
+        assertThat(StrongTroupe.read(troupe, proposer, "k")).isEqualTo("two");
+
+        assertThat(troupe.count(Event.STRONG_PREPARE)).isOne();
+        assertThat(troupe.said(proposer, RegisterRequest.Ask.class))
+                .extracting(RegisterRequest.Ask::question)
+                .hasSize(2 + 2 + 2 + 1)
+                .endsWith(Question.Read.OUTLINE);
     }
 }

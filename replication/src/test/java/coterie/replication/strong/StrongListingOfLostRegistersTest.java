@@ -5,13 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.Troupe;
 import coterie.replication.api.ListRequest;
-import coterie.replication.register.Acceptor;
 import coterie.replication.register.Ballot;
 import coterie.replication.register.Memory;
 import coterie.replication.register.PartitionState;
 import coterie.replication.register.Register;
 import coterie.replication.register.Register.Knowledge;
-import coterie.replication.register.RegisterCodec;
 import coterie.replication.register.State;
 import coterie.ring.Key;
 import coterie.storage.CellListener;
@@ -54,13 +52,10 @@ class StrongListingOfLostRegistersTest {
         edit(
                 node,
                 key,
-                (cells, partition) -> {
-                    Acceptor acceptor =
-                            StrongReplica.acceptor(
-                                    partition.epoch(), cells.own(), cells.get(key), true);
-                    Register held = acceptor == null ? null : acceptor.register();
+                (cells, _) -> {
+                    KeyCell held = KeyCell.of(cells.get(key));
                     if (held != null) {
-                        cells.put(key, RegisterCodec.encode(change.apply(held)), true);
+                        new KeyCell(0, change.apply(held.register())).putTo(cells, key);
                     }
                 });
     }
@@ -70,8 +65,8 @@ class StrongListingOfLostRegistersTest {
         Function<Cells, Boolean> edit =
                 cells -> {
                     PartitionState partition =
-                            StrongReplica.partition(
-                                    troupe.membership().epoch().value(), cells.own());
+                            new Acceptors(troupe.membership().epoch().value(), true, 0)
+                                    .partition(cells.own());
                     if (partition != null) {
                         change.accept(cells, partition);
                     }

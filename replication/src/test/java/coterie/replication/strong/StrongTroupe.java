@@ -12,9 +12,13 @@ import coterie.replication.api.StrongRequest;
 import coterie.replication.api.StrongRequest.Change;
 import coterie.replication.register.Condition;
 import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.storage.CellScan;
 import coterie.storage.version.Content;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Nodes with strong keys, and a client that changes and lists those of one bucket. */
@@ -58,17 +62,70 @@ final class StrongTroupe {
      * @param value null to delete it
      */
     static void change(Troupe troupe, String node, String key, @Nullable String value) {
+        assertThat(ask(troupe, node, key, write(value, null)))
+                .isInstanceOf(StrongOutcome.Changed.class);
+    }
+
+    /** A write without a condition; a delete where there is no value. */
+    static Change write(@Nullable String value, @Nullable String requestId) {
         Content content = value == null ? null : new Content("text/plain", value.getBytes(UTF_8));
+        return new Change(Condition.Always.ALWAYS, content, requestId);
+    }
+
+    /** Sends a request, whose outcome will be in the list. */
+    static List<StrongOutcome> send(
+            Troupe troupe, String node, String key, @Nullable Change change) {
         List<StrongOutcome> outcomes = new ArrayList<>();
         troupe.node(node)
-                .strong(
-                        new StrongRequest(
-                                key(key),
-                                new Change(Condition.Always.ALWAYS, content),
-                                null,
-                                TIMEOUT_NANOS),
-                        outcomes::add);
-        assertThat(first(troupe, outcomes)).isInstanceOf(StrongOutcome.Changed.class);
+                .strong(new StrongRequest(key(key), change, null, TIMEOUT_NANOS), outcomes::add);
+        return outcomes;
+    }
+
+    static StrongOutcome ask(Troupe troupe, String node, String key, @Nullable Change change) {
+        return first(troupe, send(troupe, node, key, change));
+    }
+
+    /** The key's value, or the name of the outcome. */
+    static String read(Troupe troupe, String node, String key) {
+        StrongOutcome outcome = ask(troupe, node, key, null);
+        return outcome instanceof StrongOutcome.Found found
+                ? new String(found.content().bytes(), UTF_8)
+                : outcome.getClass().getSimpleName();
+    }
+
+    /** The key's primaries, its usual proposer first. */
+    static List<String> primaries(Troupe troupe, String key) {
+        return Troupe.primaries(troupe.membership().ring(), key(key), 3).stream()
+                .map(NodeId::value)
+                .toList();
+    }
+
+    /** Starts a node that takes part in strong keys. */
+    static void start(Troupe troupe, String node) {
+        troupe.start(node);
+        register(troupe, node);
+        troupe.pass(100);
+    }
+
+    /** The cells under keys that the node's storage holds. */
+    static List<CellScan.Entry> cells(Troupe troupe, String node) {
+        List<CellScan.Entry> all = new ArrayList<>();
+        for (PartitionId partition : troupe.membership().ring().partitioner().all()) {
+            troupe.engine(node)
+                    .scanCells(
+                            new CellScan(partition, null, 10_000, 1L << 30),
+                            page -> all.addAll(Objects.requireNonNull(page).entries()));
+            troupe.pass(10);
+        }
+        return all;
+    }
+
+    /** Has each of the nodes make a round of anti-entropy. */
+    static void sweep(Troupe troupe, List<String> nodes) {
+        for (String node : nodes) {
+            troupe.node(node).repair().startRound(_ -> {});
+            troupe.pass(2_000);
+        }
     }
 
     /** One page of the keys with a prefix. */

@@ -28,9 +28,10 @@ record FolderLabel(ClusterId cluster, NodeId node, ShardMap shards, long folderI
 
     /**
      * The version of the folder's layout that this program writes, and the newest that it reads.
-     * Format 1 is that of shards without a commit log; an older program would not miss it.
+     * Format 1 is that of shards without a commit log, format 2 of those without cells; an older
+     * program would drop what it does not know.
      */
-    static final int FORMAT = 2;
+    static final int FORMAT = 3;
 
     private static final String TITLE = "coterie data folder";
 

@@ -122,7 +122,7 @@ final class DataFolderTest {
         try (DataFolder folder = open(CLUSTER, N1, SETTINGS)) {
             assertThat(folder.folderId()).isEqualTo(7);
         }
-        assertThat(Files.readString(path().resolve(FolderLabel.FILE_NAME))).contains("format 2");
+        assertThat(Files.readString(path().resolve(FolderLabel.FILE_NAME))).contains("format 3");
         assertThat(FolderLabel.read(path())).isEqualTo(label);
     }
 
@@ -133,7 +133,7 @@ final class DataFolderTest {
         assertRefused(
                 () -> open(CLUSTER, N1, SETTINGS),
                 Reason.NEWER_FORMAT,
-                "has format 3, which is newer than this program");
+                "has format 4, which is newer than this program");
     }
 
     @Test

@@ -1,0 +1,22 @@
+package coterie.replication.cluster;
+
+/** Where a node makes known on which disk it keeps strong keys. On its first shard's mailbox. */
+@FunctionalInterface
+public interface DiskRegistry {
+
+    /**
+     * This node has this disk from now on.
+     *
+     * @param id drawn at random when the disk was empty, or found to be an older copy
+     */
+    void diskIs(long id);
+
+    /**
+     * A client has asked for a strong key, and the cluster has none yet.
+     *
+     * @return false where some member may run a program without them
+     */
+    default boolean wantStrongKeys() {
+        return true;
+    }
+}

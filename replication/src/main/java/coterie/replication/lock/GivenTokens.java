@@ -1,0 +1,62 @@
+package coterie.replication.lock;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import coterie.replication.api.Failure;
+import coterie.replication.api.StrongKeys;
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
+import coterie.replication.register.Fence;
+import coterie.storage.codec.MalformedException;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+
+/**
+ * Finds out whether a lock has given a token. A key remembers its highest token for ever, so one
+ * that a client made up would shut out every real holder. Safe from any thread.
+ */
+public final class GivenTokens {
+
+    private final StrongKeys keys;
+
+    /** The newest token that was seen of each lock; tokens only grow, so it never gets wrong. */
+    private final Cache<String, Long> newest =
+            Caffeine.newBuilder().executor(Runnable::run).maximumSize(Sightings.MAX_LOCKS).build();
+
+    /** Of the locks that are kept in these keys. */
+    public GivenTokens(StrongKeys keys) {
+        this.keys = keys;
+    }
+
+    /**
+     * Tells the lock's newest token, or an older one that is at least the fence's; 0 where nobody
+     * has ever taken the lock.
+     */
+    public void newest(
+            Fence fence, long timeoutNanos, LongConsumer found, Consumer<Failure> failed) {
+        Long known = newest.getIfPresent(fence.lock());
+        if (known != null && known >= fence.token()) {
+            found.accept(known);
+            return;
+        }
+        StrongRequest read =
+                new StrongRequest(new LockName(fence.lock()).key(), null, null, timeoutNanos);
+        keys.strong(
+                read,
+                outcome -> {
+                    try {
+                        if (outcome instanceof StrongOutcome.Found lock) {
+                            long token = LockState.decode(lock.content()).token();
+                            newest.put(fence.lock(), token);
+                            found.accept(token);
+                        } else if (outcome instanceof Failure failure) {
+                            failed.accept(failure);
+                        } else {
+                            found.accept(0);
+                        }
+                    } catch (MalformedException e) {
+                        failed.accept(LockState.unreadable(e));
+                    }
+                });
+    }
+}

@@ -1,0 +1,70 @@
+package coterie.replication.strong;
+
+import coterie.replication.register.Acceptor;
+import coterie.replication.register.PartitionState;
+import coterie.replication.register.PartitionState.Part;
+import coterie.replication.register.Register;
+import coterie.replication.shard.ShardContext;
+import coterie.ring.Key;
+import coterie.storage.Cell;
+import coterie.storage.Cells;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The acceptors that a partition's cells hold. It is immutable, because the storage's writer uses
+ * it on a thread of its own.
+ *
+ * @param epoch in which they are asked
+ * @param isSettled whether the ring is not changing in it
+ */
+record Acceptors(long epoch, boolean isSettled, long wallMillis) {
+
+    static Acceptors now(ShardContext shard) {
+        return new Acceptors(
+                shard.epoch().value(),
+                StrongKeySpace.isSettled(shard),
+                shard.environment().wallMillis());
+    }
+
+    /** What this node knows of the partition, or null where it takes no part in the epoch. */
+    @Nullable PartitionState partition(Cell own) {
+        OwnCell found = OwnCell.of(own);
+        PartitionState partition = found == null ? null : found.state();
+        boolean takesPart =
+                partition != null && partition.epoch() == epoch && partition.part() != Part.NONE;
+        return takesPart ? partition : null;
+    }
+
+    Acceptor of(PartitionState partition, Cell ofKey) {
+        if (ofKey instanceof Cell.Damaged) {
+            return Acceptor.damaged(partition, isSettled);
+        }
+        KeyCell stored = KeyCell.of(ofKey);
+        return new Acceptor(partition, stored == null ? null : stored.register(), isSettled);
+    }
+
+    /**
+     * Lets the key's acceptor take a step, and stores what it becomes; empty where there is none.
+     */
+    <A> Optional<A> change(Cells cells, Key key, Function<Acceptor, Optional<A>> step) {
+        PartitionState partition = partition(cells.own());
+        if (partition == null) {
+            return Optional.empty();
+        }
+        Acceptor acceptor = of(partition, cells.get(key));
+        Register before = acceptor.register();
+        Optional<A> answer = step.apply(acceptor);
+        Register after = acceptor.register();
+        if (!acceptor.partition().equals(partition)) {
+            OwnCell.put(cells, acceptor.partition());
+        }
+        if (after == null && before != null) {
+            cells.remove(key);
+        } else if (after != null && !after.equals(before)) {
+            new KeyCell(wallMillis, after).putTo(cells, key);
+        }
+        return answer;
+    }
+}

@@ -1,0 +1,145 @@
+package coterie.replication.strong;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import coterie.replication.api.Failure.ReplicaState;
+import coterie.replication.api.StrongRequest;
+import coterie.replication.register.Ballot;
+import coterie.replication.register.Condition;
+import coterie.replication.register.Outcome;
+import coterie.replication.register.Proposal;
+import coterie.replication.register.Receipts;
+import coterie.replication.register.RequestId;
+import coterie.replication.register.State;
+import coterie.replication.register.Version;
+import coterie.replication.register.Wish;
+import coterie.replication.shard.ShardContext;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.storage.version.Content;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * A write with a request id. Where its register has archived receipts, it looks for its own among
+ * them, and is then proposed on the condition that no others were archived since it saw the
+ * register.
+ */
+final class IdempotentWrite {
+
+    /** How long it waits where the register has no room for its receipt. */
+    private static final long PAUSE_NANOS = 5_000_000L;
+
+    private final ShardContext shard;
+    private final Proposers proposers;
+    private final ReceiptArchive archive;
+    private final StrongRequest request;
+    private final StrongRequest.Change change;
+    private final RequestId id;
+    private final long deadline;
+    private final KeyProposer.Listener listener;
+    private boolean mayHaveBegun;
+
+    IdempotentWrite(
+            ShardContext shard,
+            Proposers proposers,
+            ReceiptArchive archive,
+            StrongRequest request,
+            KeyProposer.Listener listener) {
+        this.shard = shard;
+        this.proposers = proposers;
+        this.archive = archive;
+        this.request = request;
+        this.change = Objects.requireNonNull(request.change());
+        this.id = idOf(request.key(), change);
+        this.deadline = shard.environment().nanos() + request.timeoutNanos();
+        this.listener = listener;
+    }
+
+    private static RequestId idOf(Key key, StrongRequest.Change change) {
+        ByteBuffer name = hash(key.bucket() + "/" + change.requestId(), key.bytes());
+        String condition =
+                switch (change.condition()) {
+                    case Condition.Always _ -> "";
+                    case Condition.Absent _ -> "*";
+                    case Condition.Unchanged(Version since) -> since.toString();
+                };
+        Content content = change.content();
+        ByteBuffer digest =
+                content == null
+                        ? hash(condition, new byte[0])
+                        : hash(condition + "/" + content.contentType(), content.bytes());
+        return new RequestId(name.getLong(), name.getLong(), digest.getLong());
+    }
+
+    private static ByteBuffer hash(String head, byte[] bytes) {
+        try {
+            MessageDigest sha = MessageDigest.getInstance("SHA-256");
+            sha.update((head + "\n").getBytes(UTF_8));
+            return ByteBuffer.wrap(sha.digest(bytes));
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every JVM has SHA-256", e);
+        }
+    }
+
+    void start() {
+        propose(Ballot.NONE);
+    }
+
+    private long remainingNanos() {
+        return Math.max(0, deadline - shard.environment().nanos());
+    }
+
+    private void propose(Ballot checked) {
+        Wish write =
+                new Wish.Write(
+                        proposers.nextVersion(),
+                        change.condition(),
+                        change.content(),
+                        request.fence(),
+                        new Wish.Once(id, checked));
+        proposers.propose(request.key(), write, remainingNanos(), this::judged);
+    }
+
+    private void judged(Outcome outcome, Map<NodeId, ReplicaState> states) {
+        mayHaveBegun |= outcome instanceof Outcome.Unknown;
+        if (outcome instanceof Outcome.AskArchive(Receipts seen) && remainingNanos() > 0) {
+            archive.move(request.key(), seen);
+            shard.environment()
+                    .after(
+                            seen.areFull() ? Math.min(PAUSE_NANOS, remainingNanos()) : 0,
+                            () -> askArchive(seen));
+        } else if (outcome instanceof Outcome.Unknown && remainingNanos() > 0) {
+            shard.environment().after(0, this::start);
+        } else {
+            boolean isOpen =
+                    outcome instanceof Outcome.NotDone || outcome instanceof Outcome.AskArchive;
+            listener.ended(isOpen && mayHaveBegun ? Outcome.Unknown.UNKNOWN : outcome, states);
+        }
+    }
+
+    private void askArchive(Receipts seen) {
+        Key place = archive.placeOf(request.key(), id);
+        Wish read = new Wish.Read(null);
+        KeyProposer.Listener found =
+                (outcome, states) -> {
+                    Outcome first =
+                            outcome instanceof Outcome.Found(State state)
+                                    ? state.receipts().answerTo(id)
+                                    : outcome;
+                    if (first == null) {
+                        propose(seen.latest());
+                    } else {
+                        judged(first, states);
+                    }
+                };
+        proposers.look(
+                place,
+                new Proposal(read, outcome -> found.ended(outcome, Map.of())),
+                remainingNanos(),
+                () -> proposers.propose(place, read, remainingNanos(), found));
+    }
+}

@@ -1,0 +1,83 @@
+package coterie.replication.strong;
+
+import coterie.replication.register.PartitionState;
+import coterie.replication.register.Receipts;
+import coterie.replication.register.Register;
+import coterie.replication.register.Register.Knowledge;
+import coterie.replication.register.RegisterCodec;
+import coterie.replication.register.State;
+import coterie.replication.shard.ShardContext;
+import coterie.ring.Key;
+import coterie.storage.Cell;
+import coterie.storage.Cells;
+import coterie.storage.codec.Input;
+import coterie.storage.codec.MalformedException;
+import coterie.storage.codec.Output;
+import coterie.storage.version.Content;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the cell under a strong key says.
+ *
+ * <p>The bytes: u64 the time; the register, as {@link RegisterCodec} writes it.
+ *
+ * @param storedMillis when it last changed, by this node's wall clock
+ */
+record KeyCell(long storedMillis, Register register) {
+
+    /** For so long a write that is sent again under its request id finds its receipt. */
+    static final long RECEIPT_MILLIS = 10 * 60_000L;
+
+    /** About what a cell takes beside its value. */
+    static final int OVERHEAD_BYTES = 256;
+
+    /** Null where there is nothing, or nothing can be read. */
+    static @Nullable KeyCell of(Cell cell) {
+        if (!(cell instanceof Cell.Holds(byte[] content))) {
+            return null;
+        }
+        try {
+            Input in = new Input(content);
+            return new KeyCell(in.u64(), RegisterCodec.decodeRegister(in));
+        } catch (MalformedException e) {
+            throw new IllegalStateException("a sound cell that makes no sense", e);
+        }
+    }
+
+    /** Null also where the cell was damaged, and its replica has not voted since. */
+    static @Nullable KeyCell ifSound(Cell cell, PartitionState partition) {
+        KeyCell found = of(cell);
+        boolean isDamaged =
+                found != null
+                        && found.isOf(partition)
+                        && found.register.knowledge() == Knowledge.DAMAGED;
+        return isDamaged ? null : found;
+    }
+
+    /** False for what is left from an earlier time in which the node held the partition. */
+    boolean isOf(PartitionState partition) {
+        return register.since() == partition.since();
+    }
+
+    /** Whether it has been left alone for so long that no request will miss it. */
+    boolean isOld(ShardContext shard) {
+        long leastMillis =
+                register.state().receipts().equals(Receipts.NONE)
+                        ? Math.min(
+                                RECEIPT_MILLIS, shard.settings().repair().tombstoneMinAgeMillis())
+                        : RECEIPT_MILLIS;
+        return shard.environment().wallMillis() - storedMillis >= leastMillis;
+    }
+
+    void putTo(Cells cells, Key key) {
+        Output out = new Output(OVERHEAD_BYTES + valueBytes(register.state()));
+        out.u64(storedMillis);
+        RegisterCodec.encode(out, register);
+        cells.put(key, out.toBytes(), !Key.isOwnBucket(key.bucket()));
+    }
+
+    static int valueBytes(State state) {
+        Content content = state.content();
+        return content == null ? 0 : content.sizeBytes();
+    }
+}

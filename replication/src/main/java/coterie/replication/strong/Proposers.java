@@ -1,0 +1,116 @@
+package coterie.replication.strong;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import coterie.replication.register.Proposal;
+import coterie.replication.register.Proposer;
+import coterie.replication.register.RegisterCodec;
+import coterie.replication.register.Version;
+import coterie.replication.register.Wish;
+import coterie.replication.shard.Latencies;
+import coterie.replication.shard.ShardContext;
+import coterie.ring.Key;
+import coterie.storage.codec.Input;
+import coterie.storage.codec.MalformedException;
+import coterie.storage.codec.Output;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** The proposers of one shard's strong keys, one for each key that has work, and their readers. */
+final class Proposers implements KeyProposer.Owner {
+
+    /** How long a step may take for which no client waits. */
+    static final long BACKGROUND_NANOS = 5_000_000_000L;
+
+    /** What the suspended proposers may weigh: enough for about 45,000 keys. */
+    private static final long SUSPENDED_BYTES = 16L << 20;
+
+    /** About what an entry of the cache takes beside the bytes of its key and its state. */
+    private static final int ENTRY_BYTES = 224;
+
+    private final ShardContext shard;
+    private final StrongReplica replica;
+    private final Ballots ballots;
+    private final Map<Key, KeyProposer> busy = new HashMap<>();
+    private final Set<Key> waiting = new HashSet<>();
+    private volatile int waitingKeys;
+
+    /** What spares a key's next round its first phase, as bytes because they take half the room. */
+    private final Cache<Key, byte[]> suspended =
+            Caffeine.newBuilder()
+                    .executor(Runnable::run)
+                    .maximumWeight(SUSPENDED_BYTES)
+                    .weigher((Key key, byte[] chosen) ->
+                            ENTRY_BYTES + key.bytes().length + chosen.length)
+                    .build();
+
+    Proposers(ShardContext shard, StrongReplica replica) {
+        this.shard = shard;
+        this.replica = replica;
+        this.ballots = new Ballots(shard.environment().random());
+    }
+
+    Version nextVersion() {
+        return ballots.nextVersion();
+    }
+
+    /** Has the wish carried out in a round of this node's. */
+    void propose(Key key, Wish wish, long timeoutNanos, KeyProposer.Listener listener) {
+        busy.computeIfAbsent(key, this::resumed).propose(wish, timeoutNanos, listener);
+    }
+
+    /** Answers a proposal without a round where that can be; see {@link StrongRead}. */
+    void look(Key key, Proposal proposal, long timeoutNanos, Runnable unsettled) {
+        new StrongRead(
+                        shard,
+                        replica,
+                        key,
+                        proposal,
+                        Latencies.patienceNanos(timeoutNanos),
+                        unsettled)
+                .start();
+    }
+
+    private KeyProposer resumed(Key key) {
+        KeyProposer proposer = new KeyProposer(shard, replica, ballots, key, this);
+        byte[] chosen = suspended.asMap().remove(key);
+        if (chosen != null) {
+            try {
+                Input in = new Input(chosen);
+                proposer.resume(
+                        new Proposer.Chosen(
+                                RegisterCodec.decodeBallot(in), RegisterCodec.decodeState(in)));
+            } catch (MalformedException e) {
+                throw new IllegalStateException("bytes that this shard wrote itself", e);
+            }
+        }
+        return proposer;
+    }
+
+    @Override
+    public void idle(Key key, Proposer.@Nullable Chosen chosen) {
+        busy.remove(key);
+        waits(key, false);
+        if (chosen != null) {
+            Output out = new Output(KeyCell.OVERHEAD_BYTES);
+            RegisterCodec.encode(out, chosen.next());
+            RegisterCodec.encode(out, chosen.state());
+            suspended.put(key, out.toBytes());
+        }
+    }
+
+    @Override
+    public void waits(Key key, boolean isSo) {
+        if (isSo ? waiting.add(key) : waiting.remove(key)) {
+            waitingKeys = waiting.size();
+        }
+    }
+
+    /** How many keys have a request whose last round had too few replicas; from any thread. */
+    int waitingKeys() {
+        return waitingKeys;
+    }
+}

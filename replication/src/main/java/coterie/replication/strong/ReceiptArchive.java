@@ -1,0 +1,88 @@
+package coterie.replication.strong;
+
+import coterie.replication.register.Ballot;
+import coterie.replication.register.Outcome;
+import coterie.replication.register.Receipts;
+import coterie.replication.register.RequestId;
+import coterie.replication.register.Wish;
+import coterie.replication.shard.Event;
+import coterie.replication.shard.ShardContext;
+import coterie.ring.Key;
+import coterie.ring.PartitionId;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+
+/**
+ * Keeps the receipts for which their registers have no room, each in a register of its own. That
+ * has no value, so it is collected as a tombstone once it is old.
+ */
+final class ReceiptArchive {
+
+    /** The receipts of so many keys are on their way here at once. */
+    private static final int MOST_KEYS = 16;
+
+    private static final String BUCKET = Key.OWN_BUCKET + "receipts";
+
+    private final ShardContext shard;
+    private final Proposers proposers;
+    private final Set<Key> moving = new HashSet<>();
+
+    ReceiptArchive(ShardContext shard, Proposers proposers) {
+        this.shard = shard;
+        this.proposers = proposers;
+    }
+
+    /** Where a receipt is archived: in its key's partition, so that the same replicas hold both. */
+    Key placeOf(Key key, RequestId id) {
+        PartitionId partition = shard.rings().partitionOf(key);
+        for (int salt = 0; ; salt++) {
+            ByteBuffer name = ByteBuffer.allocate(2 * Long.BYTES + Integer.BYTES);
+            Key place =
+                    Key.of(BUCKET, name.putLong(id.high()).putLong(id.low()).putInt(salt).array());
+            if (shard.rings().partitionOf(place).equals(partition)) {
+                return place;
+            }
+        }
+    }
+
+    /** Archives the receipts if they are due, and only then takes them out of their register. */
+    void move(Key key, Receipts seen) {
+        if (!seen.areDue() || moving.size() == MOST_KEYS || !moving.add(key)) {
+            return;
+        }
+        List<Boolean> stored = new ArrayList<>();
+        for (Receipts.Receipt receipt : seen.kept()) {
+            rewrite(
+                    placeOf(key, receipt.id()),
+                    _ -> new Receipts(List.of(receipt), Ballot.NONE),
+                    isStored -> {
+                        stored.add(isStored);
+                        if (stored.size() == seen.kept().size()) {
+                            takeOut(key, seen, !stored.contains(false));
+                        }
+                    });
+        }
+    }
+
+    private void takeOut(Key key, Receipts seen, boolean areAllStored) {
+        if (areAllStored) {
+            shard.happened(Event.STRONG_RECEIPTS_ARCHIVED);
+            rewrite(key, now -> now.archivedUpTo(seen.latest()), _ -> moving.remove(key));
+        } else {
+            moving.remove(key);
+        }
+    }
+
+    private void rewrite(Key key, UnaryOperator<Receipts> change, Consumer<Boolean> done) {
+        proposers.propose(
+                key,
+                new Wish.Rewrite(change),
+                Proposers.BACKGROUND_NANOS,
+                (outcome, _) -> done.accept(outcome instanceof Outcome.Written));
+    }
+}

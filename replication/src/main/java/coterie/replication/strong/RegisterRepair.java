@@ -1,0 +1,178 @@
+package coterie.replication.strong;
+
+import coterie.replication.register.Acceptor;
+import coterie.replication.register.Answer;
+import coterie.replication.register.Ballot;
+import coterie.replication.register.Electorate;
+import coterie.replication.register.Question;
+import coterie.replication.register.Wish;
+import coterie.replication.shard.Event;
+import coterie.replication.shard.ShardContext;
+import coterie.ring.Epoch;
+import coterie.ring.Key;
+import coterie.storage.CellListener;
+import coterie.storage.CellUpdate;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+
+/**
+ * Repairs and collects single registers. A repair is a round that changes nothing: every replica
+ * that votes in it holds the key again, whether it was behind, damaged or had only a copy.
+ */
+final class RegisterRepair {
+
+    /** So many keys that requests came across are repaired at once; a sweep finds the others. */
+    private static final int MOST_KEYS = 16;
+
+    /** A damaged replica refuses the first round, which tells how high the next one has to be. */
+    private static final int MOST_ROUNDS = 3;
+
+    /** How long the replicas beyond a majority are given to vote. */
+    private static final long VOTE_NANOS = 50_000_000L;
+
+    private final ShardContext shard;
+    private final StrongReplica replica;
+    private final Proposers proposers;
+    private final Set<Key> underWay = new HashSet<>();
+
+    RegisterRepair(ShardContext shard, StrongReplica replica, Proposers proposers) {
+        this.shard = shard;
+        this.replica = replica;
+        this.proposers = proposers;
+    }
+
+    /** Repairs the key within the background's budget, if there is room. */
+    void soon(Key key) {
+        if (underWay.size() < MOST_KEYS && underWay.add(key)) {
+            shard.environment()
+                    .after(
+                            shard.budget().spendOnWrite(0),
+                            () -> repair(key, _ -> underWay.remove(key)));
+        }
+    }
+
+    /**
+     * Repairs the key now.
+     *
+     * @param done hears whether all replicas that answer have voted for it
+     */
+    void repair(Key key, Consumer<Boolean> done) {
+        ask(
+                key,
+                Question.Read.OUTLINE,
+                known -> {
+                    Ballot newest = newest(known).map(Answer.Known::ballot).orElse(Ballot.NONE);
+                    judge(key, newest, known, 0, done);
+                });
+    }
+
+    private void judge(
+            Key key, Ballot newest, List<Answer.Known> known, int rounds, Consumer<Boolean> done) {
+        boolean isSound =
+                !known.isEmpty()
+                        && known.stream()
+                                .allMatch(one -> one.voted() && !newest.isAbove(one.ballot()));
+        boolean isPossible =
+                known.stream().filter(Answer.Known::whole).count()
+                        >= StrongKeySpace.electorate(shard, key).majority();
+        if (isSound && rounds > 0) {
+            shard.happened(Event.STRONG_KEY_REPAIRED);
+        }
+        if (isSound || !isPossible || rounds == MOST_ROUNDS) {
+            done.accept(isSound);
+            return;
+        }
+        Runnable lookAgain =
+                () ->
+                        ask(
+                                key,
+                                Question.Read.OUTLINE,
+                                now -> judge(key, newest, now, rounds + 1, done));
+        proposers.propose(
+                key,
+                new Wish.Rewrite(UnaryOperator.identity()),
+                Proposers.BACKGROUND_NANOS,
+                (_, _) -> shard.environment().after(VOTE_NANOS, lookAgain));
+    }
+
+    /**
+     * Lets this node's damaged register go on from the newest that any replica holds, since an
+     * operator has accepted the loss.
+     */
+    void salvage(Key key, Consumer<Boolean> done) {
+        Acceptors acceptors = Acceptors.now(shard);
+        Electorate electorate = StrongKeySpace.electorate(shard, key);
+        ask(
+                key,
+                Question.Read.READ,
+                known -> {
+                    long whole = known.stream().filter(Answer.Known::whole).count();
+                    if (known.size() < electorate.members().size()
+                            || whole >= electorate.majority()) {
+                        repair(key, done);
+                        return;
+                    }
+                    Answer.Known newest = newest(known).orElseThrow();
+                    Function<Acceptor, Optional<Boolean>> step =
+                            acceptor -> {
+                                acceptor.salvage(
+                                        new Question.Copy(newest.ballot(), newest.state()));
+                                return Optional.of(true);
+                            };
+                    shard.engine()
+                            .change(
+                                    shard.rings().partitionOf(key),
+                                    CellUpdate.of(
+                                            KeyCell.valueBytes(newest.state()),
+                                            cells ->
+                                                    acceptors.change(cells, key, step).isPresent()),
+                                    CellListener.of(done, () -> done.accept(false)));
+                });
+    }
+
+    private static Optional<Answer.Known> newest(List<Answer.Known> known) {
+        return known.stream().max(Comparator.comparing(Answer.Known::ballot));
+    }
+
+    private void ask(Key key, Question question, Consumer<List<Answer.Known>> heard) {
+        Poll.all(
+                shard,
+                replica,
+                key,
+                question,
+                answers ->
+                        heard.accept(
+                                answers.stream()
+                                        .filter(Answer.Known.class::isInstance)
+                                        .map(Answer.Known.class::cast)
+                                        .toList()));
+    }
+
+    /** Removes a tombstone for which all replicas of a settled ring have voted in this ballot. */
+    void collect(Key key, Ballot ballot, Runnable done) {
+        Epoch epoch = shard.epoch();
+        int all = StrongKeySpace.electorate(shard, key).members().size();
+        Poll.all(
+                shard,
+                replica,
+                key,
+                new Question.Hold(ballot),
+                answers -> {
+                    if (Collections.frequency(answers, new Answer.Holds(true)) == all
+                            && epoch.equals(shard.epoch())
+                            && StrongKeySpace.isSettled(shard)) {
+                        shard.happened(Event.STRONG_TOMBSTONE_COLLECTED);
+                        Poll.all(shard, replica, key, new Question.Drop(ballot), _ -> done.run());
+                    } else {
+                        done.run();
+                    }
+                });
+    }
+}

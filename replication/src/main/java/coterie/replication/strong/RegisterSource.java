@@ -1,0 +1,118 @@
+package coterie.replication.strong;
+
+import coterie.replication.message.RegisterReply;
+import coterie.replication.message.RegisterReply.Registers.Held;
+import coterie.replication.message.RegisterRequest;
+import coterie.replication.message.Reply;
+import coterie.replication.message.Reply.Reason;
+import coterie.replication.register.Ballot;
+import coterie.replication.register.PartitionState;
+import coterie.replication.register.PartitionState.Part;
+import coterie.replication.register.Question;
+import coterie.replication.register.Register;
+import coterie.replication.shard.ShardContext;
+import coterie.ring.Key;
+import coterie.ring.PartitionId;
+import coterie.storage.CellScan;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Tells other replicas, page by page, what this one holds of a partition. */
+record RegisterSource(ShardContext shard, StrongPartitions partitions, Upkeep upkeep) {
+
+    /** Sends its registers to one who has to learn, if they are all there is to know. */
+    void fetch(RegisterRequest.Fetch request, Consumer<Reply> listener) {
+        Reply refusal = refusal(request, request.partition(), request.salvages());
+        if (refusal != null) {
+            listener.accept(refusal);
+            return;
+        }
+        CellScan scan =
+                new CellScan(
+                        request.partition(),
+                        request.after(),
+                        RegisterRequest.MAX_REGISTERS,
+                        RegisterRequest.REGISTERS_BYTES);
+        PartitionState state = Objects.requireNonNull(partitions.state(request.partition()));
+        shard.engine().scanCells(scan, page -> listener.accept(reply(request, state, page)));
+    }
+
+    private @Nullable Reply refusal(
+            RegisterRequest<?> request, PartitionId partition, boolean salvages) {
+        Reply refusal = StrongReplica.refusal(shard, request);
+        if (refusal != null) {
+            return refusal;
+        }
+        PartitionState state = partitions.state(partition);
+        if (state == null || state.part() != Part.MEMBER) {
+            return refused(request, Reason.NOT_READY);
+        }
+        return state.whole() || salvages ? null : refused(request, Reason.STORAGE_FAILED);
+    }
+
+    private Reply refused(RegisterRequest<?> request, Reason reason) {
+        return new Reply.Refused(request.id(), shard.epoch(), reason);
+    }
+
+    private Reply reply(
+            RegisterRequest.Fetch request, PartitionState state, CellScan.@Nullable Page page) {
+        Reply refusal = refusal(request, request.partition(), request.salvages());
+        if (refusal != null || page == null) {
+            return refusal != null ? refusal : refused(request, Reason.OVERLOADED);
+        }
+        List<Held> registers = new ArrayList<>();
+        boolean isDamaged = false;
+        for (CellScan.Entry entry : page.entries()) {
+            KeyCell cell = KeyCell.ifSound(entry.cell(), state);
+            if (cell == null) {
+                isDamaged = true;
+                upkeep.repair(entry.key());
+            } else if (cell.isOf(state) || !state.whole()) {
+                // What a folder held that was put back is the best that is left to salvage.
+                Register register = cell.register();
+                registers.add(
+                        new Held(
+                                entry.key(),
+                                new Question.Copy(register.ballot(), register.state())));
+            }
+        }
+        return isDamaged && !request.salvages()
+                ? refused(request, Reason.STORAGE_FAILED)
+                : new RegisterReply.Registers(
+                        request.id(), request.epoch(), registers, page.resumeAfter());
+    }
+
+    /** Says of which keys it holds less than the sender. */
+    void compare(RegisterRequest.Compare request, Consumer<Reply> listener) {
+        Reply refusal = refusal(request, request.partition(), false);
+        if (refusal != null || request.ballots().isEmpty()) {
+            listener.accept(refusal != null ? refusal : refused(request, Reason.MISDIRECTED));
+            return;
+        }
+        PartitionState state = Objects.requireNonNull(partitions.state(request.partition()));
+        List<Key> behind = new ArrayList<>();
+        int[] unread = {request.ballots().size()};
+        for (Map.Entry<Key, Ballot> told : request.ballots().entrySet()) {
+            shard.engine()
+                    .readCells(
+                            told.getKey(),
+                            (_, ofKey) -> {
+                                KeyCell cell = KeyCell.of(ofKey);
+                                if (cell == null
+                                        || !cell.isOf(state)
+                                        || told.getValue().isAbove(cell.register().ballot())) {
+                                    behind.add(told.getKey());
+                                }
+                                if (--unread[0] == 0) {
+                                    listener.accept(
+                                            new RegisterReply.Behind(
+                                                    request.id(), request.epoch(), behind));
+                                }
+                            });
+        }
+    }
+}

@@ -1,0 +1,142 @@
+package coterie.replication.strong;
+
+import coterie.replication.api.ListOutcome;
+import coterie.replication.api.ListRequest;
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
+import coterie.replication.api.StrongStatus;
+import coterie.replication.message.RegisterRequest;
+import coterie.replication.message.Reply;
+import coterie.replication.request.ListOperation;
+import coterie.replication.shard.ShardContext;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/** The strong keys of one shard: builds their roles, and brings each request to the right one. */
+public final class StrongShard {
+
+    private final ShardContext shard;
+    private final StrongReplica replica;
+    private final Proposers proposers;
+    private final StrongCoordinator coordinator;
+    private final StrongListing listing;
+    private final StrongPartitions partitions;
+    private final RegisterSource source;
+    private final RegisterRepair repair;
+    private final Sweeps sweeps;
+
+    /**
+     * @param all the partitions of the shard
+     */
+    public StrongShard(ShardContext shard, List<PartitionId> all) {
+        Upkeep upkeep = new OwnUpkeep();
+        this.shard = shard;
+        this.replica = new StrongReplica(shard, upkeep);
+        this.proposers = new Proposers(shard, replica);
+        this.coordinator = new StrongCoordinator(shard, proposers);
+        this.listing = new StrongListing(shard, upkeep);
+        this.partitions = new StrongPartitions(shard, all, this::ready);
+        this.source = new RegisterSource(shard, partitions, upkeep);
+        this.repair = new RegisterRepair(shard, replica, proposers);
+        this.sweeps = new Sweeps(shard, all, partitions, repair);
+    }
+
+    /** Carries out a client's request. */
+    public void request(StrongRequest request, Consumer<StrongOutcome> listener) {
+        coordinator.request(request, listener);
+    }
+
+    /** Lists a bucket's keys. */
+    public void list(ListRequest request, Consumer<ListOutcome> listener) {
+        if (shard.inFlight().admit(listener)) {
+            new ListOperation<>(shard, request, listing, shard.inFlight().counted(listener))
+                    .start();
+        }
+    }
+
+    /** Serves another node's request. */
+    public void serve(NodeId from, RegisterRequest<?> request) {
+        Consumer<Reply> answer = reply -> shard.reply(from, reply);
+        switch (request) {
+            case RegisterRequest.Ask ask -> replica.answer(ask, answer);
+            case RegisterRequest.Propose propose -> coordinator.handedOver(from, propose, answer);
+            case RegisterRequest.ListRegisters list -> listing.answer(list, answer);
+            case RegisterRequest.Fetch fetch -> source.fetch(fetch, answer);
+            case RegisterRequest.Compare compare -> source.compare(compare, answer);
+        }
+    }
+
+    /**
+     * Gives the partitions the id of the disk on which they are, those that have none or all.
+     *
+     * @param isAnother whether the node is to forget what it has promised on the present one: it
+     *     takes part in nothing then until the cluster knows of the new id
+     * @param durable hears which ids the partitions have, once the disk knows them
+     */
+    public void takeDisk(long id, boolean isAnother, Consumer<Set<Long>> durable) {
+        partitions.takeDisk(id, isAnother, durable);
+    }
+
+    /** Comes to the epoch that the node knows at its start. */
+    public void start() {
+        partitions.ringChanged();
+    }
+
+    /** The shard goes by another epoch. */
+    public void ringChanged() {
+        partitions.ringChanged();
+        sweeps.ringChanged();
+    }
+
+    /** The cluster has agreed on something within the epoch. */
+    public void agreed() {
+        partitions.agreed();
+    }
+
+    /** A member that may have missed votes is in reach again. */
+    public void back() {
+        sweeps.soon();
+    }
+
+    /** A round of anti-entropy begins. */
+    public void startRound() {
+        sweeps.startRound();
+    }
+
+    /** What its keys wait for; from any thread. */
+    public StrongStatus status() {
+        return new StrongStatus(
+                proposers.waitingKeys(),
+                sweeps.unrepairedKeys(),
+                partitions.left(),
+                partitions.lost());
+    }
+
+    private void ready(PartitionId partition) {
+        sweeps.changed(partition);
+        sweeps.soon();
+    }
+
+    private final class OwnUpkeep implements Upkeep {
+
+        @Override
+        public void changed(PartitionId partition) {
+            sweeps.changed(partition);
+        }
+
+        @Override
+        public void repair(Key key) {
+            changed(shard.rings().partitionOf(key));
+            repair.soon(key);
+        }
+
+        @Override
+        public void lostOwnCell() {
+            partitions.lostOwnCell();
+        }
+    }
+}

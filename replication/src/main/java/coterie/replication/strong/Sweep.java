@@ -1,0 +1,221 @@
+package coterie.replication.strong;
+
+import coterie.replication.message.RegisterReply;
+import coterie.replication.message.RegisterRequest;
+import coterie.replication.message.Reply;
+import coterie.replication.register.Ballot;
+import coterie.replication.register.PartitionState;
+import coterie.replication.register.PartitionState.Part;
+import coterie.replication.register.Question;
+import coterie.replication.register.Register;
+import coterie.replication.shard.Event;
+import coterie.replication.shard.ShardContext;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.storage.CellListener;
+import coterie.storage.CellScan;
+import coterie.storage.CellUpdate;
+import coterie.storage.Cells;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Goes once through this node's registers of a partition, within the background's budget: repairs
+ * those that are damaged here or behind elsewhere, and removes those that nobody needs.
+ */
+final class Sweep {
+
+    private static final int STEP_REGISTERS = 128;
+    private static final long STEP_BYTES = 256L << 10;
+
+    /** Where the engine had too much to do. */
+    private static final long RETRY_NANOS = 1_000_000_000L;
+
+    private final ShardContext shard;
+    private final RegisterRepair repair;
+    private final PartitionId partition;
+    private final PartitionState state;
+    private final boolean salvages;
+    private final Consumer<Result> listener;
+    private @Nullable Key position;
+    private boolean isClean = true;
+    private int unrepaired;
+    private int tasks;
+
+    /**
+     * How a sweep ended.
+     *
+     * @param isClean whether another one has nothing to do unless a register changes
+     * @param unrepaired how many keys could not be repaired
+     */
+    record Result(boolean isClean, int unrepaired) {}
+
+    /**
+     * @param state at the shard's epoch: whole, or of a node that has no part
+     * @param salvages whether an operator has accepted the loss of what cannot be repaired
+     */
+    Sweep(
+            ShardContext shard,
+            RegisterRepair repair,
+            PartitionId partition,
+            PartitionState state,
+            boolean salvages,
+            Consumer<Result> listener) {
+        this.shard = shard;
+        this.repair = repair;
+        this.partition = partition;
+        this.state = state;
+        this.salvages = salvages;
+        this.listener = listener;
+    }
+
+    void step() {
+        shard.engine()
+                .scanCells(
+                        new CellScan(partition, position, STEP_REGISTERS, STEP_BYTES),
+                        this::scanned);
+    }
+
+    private void scanned(CellScan.@Nullable Page page) {
+        if (state.epoch() != shard.epoch().value()) {
+            listener.accept(new Result(false, unrepaired));
+            return;
+        }
+        if (page == null) {
+            shard.environment().after(RETRY_NANOS, this::step);
+            return;
+        }
+        position = page.resumeAfter();
+        tasks++;
+        List<Key> useless = new ArrayList<>();
+        SortedMap<Key, Ballot> ballots = new TreeMap<>();
+        for (CellScan.Entry entry : page.entries()) {
+            long _ = shard.budget().spend(KeyCell.OVERHEAD_BYTES + entry.cell().sizeBytes());
+            KeyCell cell = KeyCell.ifSound(entry.cell(), state);
+            if (state.part() == Part.NONE || (cell != null && !cell.isOf(state))) {
+                useless.add(entry.key());
+            } else if (cell == null) {
+                shard.happened(Event.SCRUB_FOUND_DAMAGE);
+                repair(entry.key(), salvages);
+            } else {
+                judge(entry.key(), cell, useless, ballots);
+            }
+        }
+        remove(useless);
+        compare(ballots);
+        done();
+    }
+
+    private void judge(Key key, KeyCell cell, List<Key> useless, SortedMap<Key, Ballot> ballots) {
+        Register register = cell.register();
+        boolean isTombstone = register.state().mayBeForgotten();
+        isClean &= !isTombstone;
+        if (register.ballot().equals(Ballot.NONE)) {
+            if (cell.isOld(shard)) {
+                useless.add(key);
+            }
+        } else if (isTombstone && !register.voted()) {
+            repair(key, false);
+        } else {
+            // The others are compared before they drop it, since a proof takes a round trip.
+            ballots.put(key, register.ballot());
+            if (isTombstone && cell.isOld(shard)) {
+                tasks++;
+                long _ = shard.budget().spendOnWrite(0);
+                repair.collect(key, register.ballot(), this::done);
+            }
+        }
+    }
+
+    private void repair(Key key, boolean mayLose) {
+        tasks++;
+        long _ = shard.budget().spendOnWrite(0);
+        Consumer<Boolean> counted =
+                isRepaired -> {
+                    unrepaired += isRepaired ? 0 : 1;
+                    done();
+                };
+        if (mayLose) {
+            repair.salvage(key, counted);
+        } else {
+            repair.repair(key, counted);
+        }
+    }
+
+    private void compare(SortedMap<Key, Ballot> ballots) {
+        for (NodeId peer : StrongKeySpace.electorate(shard, partition).members()) {
+            if (!ballots.isEmpty() && !peer.equals(shard.self())) {
+                tasks++;
+                new Call<RegisterReply.Behind>(shard, reply -> compared(ballots.keySet(), reply))
+                        .start(
+                                peer,
+                                id ->
+                                        new RegisterRequest.Compare(
+                                                id, shard.epoch(), partition, ballots));
+            }
+        }
+    }
+
+    private void compared(Set<Key> told, @Nullable Reply reply) {
+        if (reply instanceof RegisterReply.Behind behind) {
+            isClean &= behind.keys().isEmpty();
+            behind.keys().stream().filter(told::contains).forEach(key -> repair(key, false));
+        } else {
+            isClean = false;
+        }
+        done();
+    }
+
+    private void remove(List<Key> keys) {
+        if (keys.isEmpty()) {
+            return;
+        }
+        tasks++;
+        Acceptors acceptors = Acceptors.now(shard);
+        Consumer<Boolean> removed =
+                isRemoved -> {
+                    isClean &= isRemoved;
+                    done();
+                };
+        shard.engine()
+                .change(
+                        partition,
+                        CellUpdate.of(0, cells -> remove(acceptors, cells, keys)),
+                        CellListener.of(removed, () -> removed.accept(false)));
+    }
+
+    /** Judges each again inside the commit, since it may have been voted on after the scan. */
+    private static boolean remove(Acceptors acceptors, Cells cells, List<Key> keys) {
+        OwnCell own = OwnCell.of(cells.own());
+        PartitionState now = own == null ? null : own.state();
+        if (now == null || now.epoch() != acceptors.epoch()) {
+            return false;
+        }
+        for (Key key : keys) {
+            KeyCell cell = KeyCell.of(cells.get(key));
+            if (now.part() == Part.NONE || (cell != null && !cell.isOf(now))) {
+                cells.remove(key);
+            } else {
+                Question dropPromise = new Question.Drop(Ballot.NONE);
+                var _ = acceptors.change(cells, key, one -> Optional.of(one.answer(dropPromise)));
+            }
+        }
+        return true;
+    }
+
+    /** Goes on once all that a page has started is over. */
+    private void done() {
+        if (--tasks == 0) {
+            Runnable end =
+                    () -> listener.accept(new Result(isClean && unrepaired == 0, unrepaired));
+            shard.environment().after(shard.budget().spend(0), position == null ? end : this::step);
+        }
+    }
+}

@@ -1,0 +1,129 @@
+package coterie.replication.strong;
+
+import coterie.replication.register.PartitionState;
+import coterie.replication.register.PartitionState.Part;
+import coterie.replication.shard.ShardContext;
+import coterie.ring.PartitionId;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.SequencedSet;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Says when each partition is swept, one at a time: after a start and a change of the ring, once a
+ * day for damage, and in each round of anti-entropy if its registers have changed since.
+ */
+final class Sweeps {
+
+    /** How long the other replicas are given to start, or to come to an epoch. */
+    static final long SETTLE_NANOS = 5_000_000_000L;
+
+    private static final long SCRUB_NANOS = 86_400_000_000_000L;
+
+    private final ShardContext shard;
+    private final StrongPartitions partitions;
+    private final RegisterRepair repair;
+    private final Set<PartitionId> unclean = new LinkedHashSet<>();
+    private final SequencedSet<PartitionId> due = new LinkedHashSet<>();
+    private final Set<PartitionId> toSalvage = new TreeSet<>();
+    private final Map<PartitionId, Integer> unrepaired = new TreeMap<>();
+    private final List<PartitionId> all;
+    private boolean isSweeping;
+    private boolean isPlanned;
+    private boolean scrubs;
+    private volatile int unrepairedKeys;
+
+    Sweeps(
+            ShardContext shard,
+            List<PartitionId> all,
+            StrongPartitions partitions,
+            RegisterRepair repair) {
+        this.shard = shard;
+        this.all = all;
+        this.partitions = partitions;
+        this.repair = repair;
+    }
+
+    void changed(PartitionId partition) {
+        unclean.add(partition);
+    }
+
+    /** An accepted loss covers the damage that the next sweep finds, and none that comes later. */
+    void ringChanged() {
+        toSalvage.clear();
+        if (StrongKeySpace.isLossAccepted(shard)) {
+            toSalvage.addAll(all);
+        }
+    }
+
+    /** Starts a round before long. */
+    void soon() {
+        if (isPlanned || unclean.isEmpty()) {
+            return;
+        }
+        isPlanned = true;
+        long jitterNanos = shard.environment().random().nextLong(SETTLE_NANOS);
+        shard.environment()
+                .after(
+                        SETTLE_NANOS + jitterNanos,
+                        () -> {
+                            isPlanned = false;
+                            startRound();
+                        });
+        if (!scrubs) {
+            scrubs = true;
+            shard.environment().after(SCRUB_NANOS, this::scrub);
+        }
+    }
+
+    private void scrub() {
+        shard.environment().after(SCRUB_NANOS, this::scrub);
+        unclean.addAll(all);
+        startRound();
+    }
+
+    void startRound() {
+        due.addAll(unclean);
+        next();
+    }
+
+    private void next() {
+        while (!isSweeping && !due.isEmpty()) {
+            PartitionId partition = due.removeFirst();
+            PartitionState state = partitions.state(partition);
+            if (state != null
+                    && (state.whole() || state.part() == Part.NONE)
+                    && StrongKeySpace.isSettled(shard)) {
+                isSweeping = true;
+                unclean.remove(partition);
+                new Sweep(
+                                shard,
+                                repair,
+                                partition,
+                                state,
+                                toSalvage.remove(partition),
+                                result -> swept(partition, result))
+                        .step();
+            }
+        }
+    }
+
+    private void swept(PartitionId partition, Sweep.Result result) {
+        isSweeping = false;
+        if (!result.isClean()) {
+            unclean.add(partition);
+        }
+        unrepaired.put(partition, result.unrepaired());
+        unrepaired.remove(partition, 0);
+        unrepairedKeys = unrepaired.values().stream().mapToInt(Integer::intValue).sum();
+        next();
+    }
+
+    /** How many keys the last sweeps could not repair; from any thread. */
+    int unrepairedKeys() {
+        return unrepairedKeys;
+    }
+}

@@ -1,0 +1,17 @@
+package coterie.replication.strong;
+
+import coterie.ring.Key;
+import coterie.ring.PartitionId;
+
+/** Hears what the roles come across that has to be seen to in the background. */
+interface Upkeep {
+
+    /** Registers of the partition have changed, so the next sweep has to look at them. */
+    void changed(PartitionId partition);
+
+    /** A replica of the key is damaged, or has not voted for what it holds. */
+    void repair(Key key);
+
+    /** A partition's own cell cannot be read, which is as bad as a lost disk. */
+    void lostOwnCell();
+}

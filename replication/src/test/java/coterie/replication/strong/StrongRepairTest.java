@@ -1,0 +1,256 @@
+package coterie.replication.strong;
+
+import static coterie.replication.strong.StrongTroupe.cells;
+import static coterie.replication.strong.StrongTroupe.change;
+import static coterie.replication.strong.StrongTroupe.first;
+import static coterie.replication.strong.StrongTroupe.key;
+import static coterie.replication.strong.StrongTroupe.read;
+import static coterie.replication.strong.StrongTroupe.send;
+import static coterie.replication.strong.StrongTroupe.start;
+import static coterie.replication.strong.StrongTroupe.sweep;
+import static coterie.replication.strong.StrongTroupe.write;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.Troupe;
+import coterie.replication.agreed.Command;
+import coterie.replication.api.Failure;
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongStatus;
+import coterie.replication.message.RegisterRequest;
+import coterie.ring.Epoch;
+import coterie.ring.Member;
+import coterie.ring.RingChange;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** What becomes of registers that nobody reads, and of those whose replicas are lost. */
+class StrongRepairTest {
+
+    private static final List<String> NODES = List.of("n1", "n2", "n3");
+
+    /** After which a node has swept of its own accord. */
+    private static final long SWEPT_MILLIS = 3 * Sweeps.SETTLE_NANOS / 1_000_000;
+
+    private final Troupe troupe = StrongTroupe.founded(NODES.size());
+
+    /** The values that the node has voted for, or heard of. */
+    private List<String> values(String node) {
+        return cells(troupe, node).stream()
+                .flatMap(one -> Stream.ofNullable(KeyCell.of(one.cell())))
+                .flatMap(cell -> Stream.ofNullable(cell.register().state().content()))
+                .map(content -> new String(content.bytes(), UTF_8))
+                .toList();
+    }
+
+    private void loseDisks(String... nodes) {
+        for (String node : nodes) {
+            troupe.crash(node);
+            troupe.wipe(node);
+        }
+        for (String node : nodes) {
+            start(troupe, node);
+        }
+        troupe.pass(5_000);
+    }
+
+    private void acceptLoss() {
+        troupe.agree(new Command.AcceptLoss(troupe.membership().epoch()));
+        troupe.pass(SWEPT_MILLIS);
+    }
+
+    @Test
+    void aReplicaThatWasDownGetsWhatItMissedPageByPage() {
+        troupe.crash("n3");
+        IntStream.range(0, 600).forEach(i -> change(troupe, "n1", "k" + i, "v"));
+        troupe.pass(SWEPT_MILLIS);
+
+        start(troupe, "n3");
+        troupe.pass(SWEPT_MILLIS);
+
+        assertThat(values("n3")).hasSize(600);
+    }
+
+    @Test
+    void aDamagedRegisterIsRepairedThoughNobodyReadsIt() {
+        change(troupe, "n1", "k", "v");
+        troupe.damage("n2", key("k"));
+        assertThat(values("n2")).isEmpty();
+
+        sweep(troupe, List.of("n2"));
+
+        assertThat(values("n2")).containsExactly("v");
+    }
+
+    @Test
+    void aTombstoneStaysUntilEveryReplicaHasVotedForIt() {
+        change(troupe, "n1", "k", "v");
+        troupe.crash("n3");
+        change(troupe, "n1", "k", null);
+        troupe.pass(SWEPT_MILLIS);
+        assertThat(cells(troupe, "n1")).hasSize(1);
+
+        start(troupe, "n3");
+        troupe.pass(SWEPT_MILLIS);
+        sweep(troupe, NODES);
+
+        NODES.forEach(node -> assertThat(cells(troupe, node)).isEmpty());
+        assertThat(read(troupe, "n3", "k")).isEqualTo("Absent");
+    }
+
+    @Test
+    void aPromiseWithoutAValueLeavesNothing() {
+        change(troupe, "n1", "never written", null);
+        assertThat(cells(troupe, "n1")).hasSize(1);
+
+        troupe.pass(SWEPT_MILLIS);
+
+        NODES.forEach(node -> assertThat(cells(troupe, node)).isEmpty());
+    }
+
+    @Test
+    void aValueOutlastsTheLossOfEveryDiskInTurn() {
+        change(troupe, "n1", "k", "v");
+
+        NODES.forEach(this::loseDisks);
+
+        assertThat(read(troupe, "n1", "k")).isEqualTo("v");
+    }
+
+    /** So it is after {@code recover}. */
+    @Test
+    void replicasThatSkipEpochsKeepTheirRegisters() {
+        change(troupe, "n1", "k", "v");
+
+        troupe.agree(new Command.GoOn(new Epoch(1_000_000)));
+
+        assertThat(read(troupe, "n1", "k")).isEqualTo("v");
+    }
+
+    @Test
+    void aReplicaThatStaysInAShorterListLearnsWhatItMissed() {
+        troupe.crash("n3");
+        change(troupe, "n1", "k", "v");
+        start(troupe, "n3");
+
+        troupe.begin(new RingChange.Leave(Troupe.id("n1"), true));
+        troupe.pass(3_000);
+
+        assertThat(troupe.node("n3").strongStatus()).isEqualTo(StrongStatus.NONE);
+        assertThat(values("n3")).containsExactly("v");
+    }
+
+    private void reshape(String node, int weight) {
+        troupe.begin(
+                new RingChange.Reshape(new Member(Troupe.id(node), Member.DEFAULT_ZONE, weight)));
+        for (int step = 0; step < 2; step++) {
+            troupe.pass(2_000);
+            troupe.advance();
+        }
+        troupe.pass(SWEPT_MILLIS);
+    }
+
+    private void addFourth() {
+        troupe.join("n4");
+        start(troupe, "n4");
+        for (int step = 0; step < 2; step++) {
+            troupe.pass(2_000);
+            troupe.advance();
+        }
+    }
+
+    @Test
+    void aReplicaThatLeftAndCameBackWhileItWasDownBringsNoDeletedValueBack() {
+        addFourth();
+        List<String> keys = IntStream.range(0, 20).mapToObj(i -> "k" + i).toList();
+        keys.forEach(key -> change(troupe, "n1", key, "v"));
+        troupe.crash("n4");
+        reshape("n4", 0);
+        keys.forEach(key -> change(troupe, "n1", key, null));
+        troupe.pass(2_000);
+        sweep(troupe, NODES);
+        assertThat(cells(troupe, "n1")).isEmpty();
+        reshape("n4", 1);
+
+        start(troupe, "n4");
+        troupe.pass(SWEPT_MILLIS);
+
+        assertThat(cells(troupe, "n4")).isEmpty();
+        keys.forEach(key -> assertThat(read(troupe, "n4", key)).isEqualTo("Absent"));
+    }
+
+    @Test
+    void aReplicaThatIsInNoListRemovesItsRegisters() {
+        IntStream.range(0, 20).forEach(i -> change(troupe, "n1", "k" + i, "v"));
+        addFourth();
+
+        reshape("n1", 0);
+
+        assertThat(cells(troupe, "n1")).isEmpty();
+        assertThat(values("n4")).hasSize(20);
+    }
+
+    @Test
+    void withTwoDisksLostAKeyIsSilentUntilTheLossIsAccepted() {
+        change(troupe, "n1", "k", "v");
+        loseDisks("n2", "n3");
+        assertThat(read(troupe, "n2", "k")).isEqualTo("QuorumNotMet");
+        assertThat(troupe.node("n2").strongStatus().lostPartitions()).isEqualTo(4);
+
+        acceptLoss();
+
+        assertThat(read(troupe, "n2", "k")).isEqualTo("v");
+        assertThat(troupe.node("n2").strongStatus()).isEqualTo(StrongStatus.NONE);
+    }
+
+    @Test
+    void whatOnlyAnOldFolderHoldsIsSalvaged() {
+        change(troupe, "n1", "k", "old");
+        troupe.stop("n1");
+        Troupe.Folder backup = troupe.copy("n1");
+        start(troupe, "n1");
+        change(troupe, "n1", "k", "new");
+        List.of("n1", "n2").forEach(troupe::crash);
+        troupe.putBack("n1", backup);
+        troupe.onArrival((_, message) -> !(message instanceof RegisterRequest.Fetch));
+        troupe.wipe("n2");
+        List.of("n1", "n2").forEach(node -> start(troupe, node));
+        loseDisks("n3");
+        troupe.onArrival((_, _) -> true);
+        assertThat(read(troupe, "n1", "k")).isEqualTo("QuorumNotMet");
+
+        acceptLoss();
+
+        assertThat(read(troupe, "n3", "k")).isEqualTo("old");
+    }
+
+    @Test
+    void anAcceptedLossCoversNoLaterDamage() {
+        for (String value : List.of("first", "second")) {
+            change(troupe, "n1", "k", value);
+            troupe.damage("n2", key("k"));
+            troupe.damage("n3", key("k"));
+            sweep(troupe, NODES);
+            assertThat(read(troupe, "n1", "k")).isEqualTo("QuorumNotMet");
+            assertThat(troupe.node("n2").strongStatus().unrepairedKeys()).isOne();
+
+            acceptLoss();
+
+            assertThat(read(troupe, "n2", "k")).isEqualTo(value);
+        }
+    }
+
+    @Test
+    void aKeyCountsAsWaitingForAsLongAsItsRequestDoes() {
+        List.of("n2", "n3").forEach(troupe::crash);
+        List<StrongOutcome> answers = send(troupe, "n1", "k", write("v", null));
+        troupe.pass(100);
+        assertThat(troupe.node("n1").strongStatus().waitingKeys()).isOne();
+
+        assertThat(first(troupe, answers)).isInstanceOf(Failure.QuorumNotMet.class);
+
+        assertThat(troupe.node("n1").strongStatus().waitingKeys()).isZero();
+    }
+}
