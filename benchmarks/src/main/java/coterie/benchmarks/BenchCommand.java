@@ -31,7 +31,9 @@ import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -185,11 +187,16 @@ public final class BenchCommand implements Subcommand {
         List<Bench.Trial> trials = new ArrayList<>();
         if (!bareOnly) {
             Subject cluster = clusterOptions.cluster(plan.bucket(), plan.keys());
-            Contexts contexts = contexts(plan);
-            variants.forEach(variant -> trials.add(new Bench.Trial(variant, cluster, contexts)));
-            if (load && !bench.load(trials.getFirst())) {
-                progress.line("some keys could not be loaded");
-                return List.of();
+            Map<Boolean, Contexts> byKeySpace = new HashMap<>();
+            for (Variant variant : variants) {
+                boolean isStrong = variant.quorums().isStrong();
+                boolean isFirst = !byKeySpace.containsKey(isStrong);
+                Contexts contexts = byKeySpace.computeIfAbsent(isStrong, _ -> contexts(plan));
+                trials.add(new Bench.Trial(variant, cluster, contexts));
+                if (load && isFirst && !bench.load(trials.getLast())) {
+                    progress.line("some keys could not be loaded");
+                    return List.of();
+                }
             }
         }
         try (BareProcess bareServer = bare || bareOnly ? startBare(plan, trials) : null) {

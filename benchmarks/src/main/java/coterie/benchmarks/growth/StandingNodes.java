@@ -101,7 +101,7 @@ final class StandingNodes implements AutoCloseable {
         Generator.Requests writes =
                 new Generator.Requests(
                         point.bucket(),
-                        new Quorums(Map.of(Quorums.Setting.w, "all")),
+                        Quorums.DEFAULTS.with(Quorums.Setting.w, "all"),
                         contents.valueBytes(),
                         loadingClients(contents.keys()));
         long start = System.nanoTime();
@@ -131,7 +131,7 @@ final class StandingNodes implements AutoCloseable {
         Generator.Requests reads =
                 new Generator.Requests(
                         point.bucket(),
-                        new Quorums(Map.of(Quorums.Setting.r, "all")),
+                        Quorums.DEFAULTS.with(Quorums.Setting.r, "all"),
                         point.contents().valueBytes(),
                         FEW_CLIENTS);
         new Generator(subject, 1).exhaust(reads, _ -> walk, () -> {});

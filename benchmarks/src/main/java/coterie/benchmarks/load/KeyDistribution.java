@@ -14,12 +14,15 @@ public interface KeyDistribution {
         /** A few keys are asked for very often. */
         zipfian,
         /** All keys alike. */
-        uniform;
+        uniform,
+        /** One key alone. */
+        single;
 
         KeyDistribution over(int keys) {
             return switch (this) {
                 case zipfian -> new ScrambledZipfian(keys);
                 case uniform -> random -> random.nextInt(keys);
+                case single -> _ -> 0;
             };
         }
     }

@@ -7,8 +7,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The consistency that each request asks for: values of {@code Coterie-} headers by setting. What
  * is left out takes the bucket's default.
+ *
+ * @param isStrong whether requests go to strong keys, which take no setting but the time-out
  */
-public record Quorums(Map<Setting, String> values) {
+public record Quorums(Map<Setting, String> values, boolean isStrong) {
 
     /** The settings, by their names on the command line. */
     public enum Setting {
@@ -39,7 +41,7 @@ public record Quorums(Map<Setting, String> values) {
     }
 
     /** Whatever the bucket's defaults are. */
-    public static final Quorums DEFAULTS = new Quorums(Map.of());
+    public static final Quorums DEFAULTS = new Quorums(Map.of(), false);
 
     /** These with one changed; a null leaves it as it is. */
     public Quorums with(Setting setting, @Nullable String value) {
@@ -48,7 +50,12 @@ public record Quorums(Map<Setting, String> values) {
         }
         Map<Setting, String> changed = new TreeMap<>(values);
         changed.put(setting, value);
-        return new Quorums(changed);
+        return new Quorums(changed, isStrong);
+    }
+
+    /** The same for strong keys, or for ordinary ones. */
+    Quorums strong(boolean isSo) {
+        return new Quorums(values, isSo);
     }
 
     /** The header lines for a request of the given kind. */
@@ -56,7 +63,7 @@ public record Quorums(Map<Setting, String> values) {
         StringBuilder lines = new StringBuilder();
         for (Setting setting : Setting.values()) {
             String value = values.get(setting);
-            if (value != null && setting.on(kind)) {
+            if (value != null && setting.on(kind) && (!isStrong || setting == Setting.timeoutMs)) {
                 lines.append(setting.header).append(": ").append(value).append("\r\n");
             }
         }

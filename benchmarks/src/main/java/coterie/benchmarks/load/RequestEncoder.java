@@ -45,7 +45,8 @@ final class RequestEncoder {
             Quorums quorums,
             int valueBytes,
             RandomGenerator random) {
-        String path = " /v1/kv/" + bucket + "/" + new String(KEY_START, StandardCharsets.US_ASCII);
+        String space = quorums.isStrong() ? " /v1/strong/" : " /v1/kv/";
+        String path = space + bucket + "/" + new String(KEY_START, StandardCharsets.US_ASCII);
         String head = " HTTP/1.1\r\nHost: " + endpoint + "\r\n";
         readStart = ascii("GET" + path);
         readEnd = ascii(head + quorums.headers(Operation.Kind.READ) + "\r\n");

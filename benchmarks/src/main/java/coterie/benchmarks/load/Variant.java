@@ -67,6 +67,9 @@ public record Variant(
                     new Variant(
                             name, mix, distribution, clients, Double.parseDouble(value), quorums);
             case "n", "r", "w", "quorum" -> withQuorum(Quorums.Setting.valueOf(setting), value);
+            case "strong" ->
+                    new Variant(
+                            name, mix, distribution, clients, rate, quorums.strong(isTrue(value)));
             default ->
                     throw new IllegalArgumentException(
                             "a setting to compare is one of "
@@ -78,11 +81,19 @@ public record Variant(
                                             "mix",
                                             "distribution",
                                             "clients",
-                                            "rate")
+                                            "rate",
+                                            "strong")
                                     + ", not '"
                                     + setting
                                     + "'");
         };
+    }
+
+    private static boolean isTrue(String value) {
+        if (!value.matches("true|false")) {
+            throw new IllegalArgumentException("strong is true or false, not '" + value + "'");
+        }
+        return value.equals("true");
     }
 
     private Variant withQuorum(Quorums.Setting setting, String value) {

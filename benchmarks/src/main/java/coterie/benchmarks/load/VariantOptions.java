@@ -55,6 +55,11 @@ public final class VariantOptions {
     private @Nullable String quorum;
 
     @Option(
+            names = "--strong",
+            description = "Use strong keys, to which --n, --r, --w and --quorum do not apply.")
+    private boolean strong;
+
+    @Option(
             names = "--timeout-ms",
             paramLabel = "MILLIS",
             description = "How long a node may take for a request. Default: the node's.")
@@ -67,7 +72,7 @@ public final class VariantOptions {
             description =
                     "Variants to compare in one run, interleaved, each on top of the other options: --compare"
                             + " w=1 w=2 w=3, or --compare r=1,w=3 r=2,w=2. Ratios are to the first. Names: n, r, w,"
-                            + " quorum, mix, distribution, clients, rate.")
+                            + " quorum, mix, distribution, clients, rate, strong (true or false).")
     private List<String> compare = List.of();
 
     public List<Variant> variants() {
@@ -77,8 +82,15 @@ public final class VariantOptions {
                         .with(Quorums.Setting.r, r)
                         .with(Quorums.Setting.w, w)
                         .with(Quorums.Setting.quorum, quorum)
-                        .with(Quorums.Setting.timeoutMs, timeoutMillis);
-        return new Variant("mix " + mix, mix, distribution, clients, rate, quorums)
+                        .with(Quorums.Setting.timeoutMs, timeoutMillis)
+                        .strong(strong);
+        return new Variant(
+                        (strong ? "strong mix " : "mix ") + mix,
+                        mix,
+                        distribution,
+                        clients,
+                        rate,
+                        quorums)
                 .compared(compare);
     }
 

@@ -13,10 +13,21 @@ import java.util.Locale;
  */
 record Case(Shape shape, Quorum.Kind quorum, Request request, Need need) {
 
-    /** What a client asks; the names are those of the benchmark's methods. */
+    /** What a client asks. */
     enum Request {
         READ,
-        WRITE;
+        WRITE,
+        STRONG_READ,
+        STRONG_WRITE;
+
+        /** The benchmark's method. */
+        String method() {
+            return switch (this) {
+                case READ, WRITE -> label();
+                case STRONG_READ -> "strongRead";
+                case STRONG_WRITE -> "strongWrite";
+            };
+        }
 
         String label() {
             return name().toLowerCase(Locale.ROOT);

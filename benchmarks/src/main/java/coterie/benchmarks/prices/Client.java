@@ -2,11 +2,14 @@ package coterie.benchmarks.prices;
 
 import coterie.replication.api.Count;
 import coterie.replication.api.GetRequest;
-import coterie.replication.api.KeyValueStore;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
 import coterie.replication.api.WriteOutcome;
+import coterie.ring.Key;
+import coterie.server.Server;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.Semaphore;
@@ -20,7 +23,7 @@ final class Client {
 
     private static final long TIMEOUT_NANOS = 2_000_000_000L;
 
-    private final List<KeyValueStore> entries;
+    private final List<Server> entries;
     private final Keyspace keyspace;
     private final int index;
     private final int clients;
@@ -29,6 +32,7 @@ final class Client {
     private int turn;
     private volatile @Nullable ReadOutcome read;
     private volatile @Nullable WriteOutcome written;
+    private volatile @Nullable StrongOutcome strong;
 
     /**
      * @param index of this one among all clients, from 0
@@ -43,7 +47,7 @@ final class Client {
         this.random = new SplittableRandom(index);
     }
 
-    private KeyValueStore next() {
+    private Server next() {
         turn++;
         return entries.get(turn % entries.size());
     }
@@ -51,7 +55,8 @@ final class Client {
     /** Reads a key; true if a value came. */
     boolean read(Need need, Quorum.Kind kind) throws InterruptedException {
         int key = random.nextInt(keyspace.size());
-        next().get(
+        next().store()
+                .get(
                         new GetRequest(
                                 keyspace.key(need, key),
                                 null,
@@ -71,7 +76,8 @@ final class Client {
     boolean write(Need need, Quorum.Kind kind) throws InterruptedException {
         int own = (keyspace.size() - index + clients - 1) / clients;
         int key = index + clients * random.nextInt(own);
-        next().put(
+        next().store()
+                .put(
                         new PutRequest(
                                 keyspace.key(need, key),
                                 keyspace.value(),
@@ -90,5 +96,20 @@ final class Client {
             return true;
         }
         return false;
+    }
+
+    /** Reads or writes a strong key; true if a value came, or the write took effect. */
+    boolean strong(boolean isWrite) throws InterruptedException {
+        Key key = keyspace.key(Need.STRONG, random.nextInt(keyspace.size()));
+        next().strongKeys()
+                .strong(
+                        new StrongRequest(
+                                key, isWrite ? keyspace.change() : null, null, TIMEOUT_NANOS),
+                        outcome -> {
+                            strong = outcome;
+                            answered.release();
+                        });
+        answered.acquire();
+        return strong instanceof StrongOutcome.Found || strong instanceof StrongOutcome.Changed;
     }
 }

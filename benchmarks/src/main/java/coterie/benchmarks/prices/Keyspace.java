@@ -1,11 +1,14 @@
 package coterie.benchmarks.prices;
 
 import coterie.replication.api.Count;
-import coterie.replication.api.KeyValueStore;
+import coterie.replication.api.Failure;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
+import coterie.replication.api.StrongRequest;
 import coterie.replication.api.WriteOutcome;
+import coterie.replication.register.Condition;
 import coterie.ring.Key;
+import coterie.server.Server;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
 import coterie.storage.version.Value;
@@ -58,6 +61,11 @@ final class Keyspace {
         return value;
     }
 
+    /** The same as a write of a strong key. */
+    StrongRequest.Change change() {
+        return new StrongRequest.Change(Condition.Always.ALWAYS, value);
+    }
+
     Key key(Need need, int index) {
         return stored(need).keys().get(index);
     }
@@ -79,7 +87,7 @@ final class Keyspace {
     }
 
     /** Gives every key for the need a value that all of its replicas hold. */
-    void load(List<KeyValueStore> entries, Need need) throws InterruptedException {
+    void load(List<Server> entries, Need need) throws InterruptedException {
         AtomicReferenceArray<CausalContext> contexts = new AtomicReferenceArray<>(keys);
         List<Key> all = new ArrayList<>();
         Semaphore room = new Semaphore(LOADED_AT_ONCE);
@@ -94,6 +102,7 @@ final class Keyspace {
             all.add(key);
             room.acquire();
             entries.get(i % entries.size())
+                    .store()
                     .put(
                             new PutRequest(
                                     key,
@@ -111,6 +120,17 @@ final class Keyspace {
                                 }
                                 room.release();
                             });
+            if (need.equals(Need.STRONG)) {
+                room.acquire();
+                entries.getFirst()
+                        .strongKeys()
+                        .strong(
+                                new StrongRequest(key, change(), null, PATIENCE_NANOS),
+                                outcome -> {
+                                    failed.addAndGet(outcome instanceof Failure ? 1 : 0);
+                                    room.release();
+                                });
+            }
         }
         room.acquire(LOADED_AT_ONCE);
         if (failed.get() > 0) {

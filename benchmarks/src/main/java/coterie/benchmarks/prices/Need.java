@@ -9,6 +9,9 @@ package coterie.benchmarks.prices;
  */
 record Need(int n, int required) {
 
+    /** That of a strong key: a majority of three. */
+    static final Need STRONG = new Need(3, 2);
+
     Need {
         if (required < 1 || required > n) {
             throw new IllegalArgumentException(required + " of " + n);

@@ -149,6 +149,7 @@ final class PriceCharts {
                 switch (request) {
                     case READ -> place.choice().read();
                     case WRITE -> place.choice().write();
+                    case STRONG_READ, STRONG_WRITE -> Need.STRONG;
                 };
         return prices.get(new Case(place.part().shape(), place.part().quorum(), request, need));
     }

@@ -69,14 +69,27 @@ final class PriceList {
         /** What is asked in it: all that its number of nodes allows and no smaller one does. */
         List<Case> cases() {
             List<Case> cases = new ArrayList<>();
-            for (Request request : Request.values()) {
+            for (Request request : List.of(Request.READ, Request.WRITE)) {
                 Choice.LISTED.stream()
                         .filter(choice -> choice.belongsTo(shape.nodes()))
                         .map(choice -> request == Request.READ ? choice.read() : choice.write())
                         .distinct()
                         .forEach(need -> cases.add(new Case(shape, quorum, request, need)));
             }
+            if (hasStrongKeys()) {
+                cases.add(new Case(shape, quorum, Request.STRONG_READ, Need.STRONG));
+                cases.add(new Case(shape, quorum, Request.STRONG_WRITE, Need.STRONG));
+            }
             return cases;
+        }
+
+        /**
+         * Strong keys are always strict and synced, so other parts would only repeat their price.
+         */
+        boolean hasStrongKeys() {
+            return quorum == Quorum.Kind.STRICT
+                    && shape.synced()
+                    && shape.nodes() == Need.STRONG.n();
         }
     }
 
@@ -152,7 +165,7 @@ final class PriceList {
                                         .include(
                                                 RequestPrices.class.getName().replace(".", "\\.")
                                                         + "\\."
-                                                        + one.request().label()
+                                                        + one.request().method()
                                                         + "$")
                                         .param("nodes", Integer.toString(shape.nodes()))
                                         .param("links", shape.links().label())

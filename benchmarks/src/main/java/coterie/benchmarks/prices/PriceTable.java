@@ -40,6 +40,12 @@ final class PriceTable {
                             cells(price(part, Request.WRITE, choice.write())));
                 }
             }
+            if (part.hasStrongKeys()) {
+                out.printf(
+                        "| strong | yes | %s | %s |%n",
+                        cells(price(part, Request.STRONG_READ, Need.STRONG)),
+                        cells(price(part, Request.STRONG_WRITE, Need.STRONG)));
+            }
         }
         out.flush();
     }

@@ -124,4 +124,16 @@ public class RequestPrices {
     public void write(Caller caller) throws InterruptedException {
         caller.count(caller.client().write(need, quorum));
     }
+
+    /** A read of a strong key. */
+    @Benchmark
+    public void strongRead(Caller caller) throws InterruptedException {
+        caller.count(caller.client().strong(false));
+    }
+
+    /** A write of one. */
+    @Benchmark
+    public void strongWrite(Caller caller) throws InterruptedException {
+        caller.count(caller.client().strong(true));
+    }
 }

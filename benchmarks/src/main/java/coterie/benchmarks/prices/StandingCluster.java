@@ -52,7 +52,7 @@ final class StandingCluster implements AutoCloseable {
     private final Path folder;
     private final LocalCluster cluster;
     private final DelayLine line;
-    private final List<KeyValueStore> entries;
+    private final List<Server> entries;
     private final Keyspace keyspace;
 
     private StandingCluster(
@@ -60,7 +60,7 @@ final class StandingCluster implements AutoCloseable {
             Path folder,
             LocalCluster cluster,
             DelayLine line,
-            List<KeyValueStore> entries,
+            List<Server> entries,
             Keyspace keyspace) {
         this.shape = shape;
         this.folder = folder;
@@ -87,7 +87,7 @@ final class StandingCluster implements AutoCloseable {
                         shape.links(), shape.fault() == Fault.SLOW ? last : null, line, crossings);
         try {
             LocalCluster cluster = start(shape, folder, wires);
-            List<KeyValueStore> entries = entries(cluster, shape, last);
+            List<Server> entries = entries(cluster, shape, last);
             Keyspace keyspace = new Keyspace(keys);
             for (Need need : needs) {
                 keyspace.load(entries, need);
@@ -147,12 +147,12 @@ final class StandingCluster implements AutoCloseable {
     }
 
     /** Clients turn to all nodes alike, but neither to a dead one nor to a slow one. */
-    private static List<KeyValueStore> entries(LocalCluster cluster, Shape shape, NodeId last) {
-        List<KeyValueStore> entries = new ArrayList<>();
+    private static List<Server> entries(LocalCluster cluster, Shape shape, NodeId last) {
+        List<Server> entries = new ArrayList<>();
         for (NodeId id : cluster.nodes()) {
             Server server = cluster.running(id);
             if (server != null && (shape.fault() == Fault.QUIET || !id.equals(last))) {
-                entries.add(server.store());
+                entries.add(server);
             }
         }
         return List.copyOf(entries);
@@ -191,7 +191,7 @@ final class StandingCluster implements AutoCloseable {
     }
 
     /** The nodes to which clients turn. */
-    List<KeyValueStore> entries() {
+    List<Server> entries() {
         return entries;
     }
 

@@ -34,6 +34,7 @@ class ClientTest {
         CompletableFuture<ReadOutcome> read = new CompletableFuture<>();
         cluster.entries()
                 .getFirst()
+                .store()
                 .get(
                         new GetRequest(
                                 cluster.keyspace().key(need, 0),

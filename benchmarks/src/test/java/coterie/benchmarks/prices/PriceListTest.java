@@ -21,10 +21,10 @@ class PriceListTest {
                         1, 2, 1, Duration.ofMillis(10), Duration.ofMillis(1), Duration.ZERO);
         PriceList.Part part =
                 new PriceList.Part(
-                        new Shape(3, Links.LNKD_SSD, Fault.SLOW, false), Quorum.Kind.SLOPPY);
+                        new Shape(3, Links.LNKD_SSD, Fault.SLOW, true), Quorum.Kind.STRICT);
         Map<Case, Price> prices =
                 new PriceList(moment, new PrintWriter(new StringWriter())).measure(List.of(part));
-        assertThat(prices).containsOnlyKeys(part.cases()).hasSize(8);
+        assertThat(prices).containsOnlyKeys(part.cases()).hasSize(10);
         assertThat(prices.values())
                 .allSatisfy(price -> {
                     assertThat(price.median(Price.Run::perSecond)).isPositive();
@@ -32,8 +32,8 @@ class PriceListTest {
                 });
         new PriceTable(List.of(part), prices).markdown(new PrintWriter(out));
         assertThat(out.toString())
-                .contains("**3 nodes, links LNKD-SSD, slow, async, sloppy**")
-                .contains("| 3,2,2 | yes |", "| 3,1,2 | no |")
+                .contains("**3 nodes, links LNKD-SSD, slow, sync, strict**")
+                .contains("| 3,2,2 | yes |", "| 3,1,2 | no |", "| strong | yes |")
                 .doesNotContain("5,3,3");
     }
 
