@@ -95,7 +95,7 @@ final class OwnShards implements RingPort, RollbackPort {
     private void forgotten(Runnable durable) {
         Shard first = shards.getFirst();
         if (beganEmpty) {
-            first.post(durable);
+            disk.forget(() -> first.post(durable));
             return;
         }
         first.context().happened(Event.FOLDER_ROLLED_BACK);

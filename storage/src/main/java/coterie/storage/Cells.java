@@ -10,7 +10,7 @@ import coterie.ring.Key;
  */
 public interface Cells {
 
-    /** The partition's own cell. */
+    /** The partition's own cell; it is gone once the shard may have lost acknowledged changes. */
     Cell own();
 
     /** Overwrites the partition's own cell. */

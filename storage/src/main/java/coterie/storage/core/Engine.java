@@ -86,7 +86,8 @@ public final class Engine implements StorageEngine {
         this.disk = disk;
         this.tables = tables;
         this.log = log;
-        ShardState found = new Recovery(tables, log, disk.space(), host.log()).recover();
+        ShardState found =
+                new Recovery(tables, log, disk.space(), partitioner, host.log()).recover();
         dots = new Dots(found, host.random());
         ShardTrees trees = ShardTrees.load(tables, partitioner, found, host);
         ShardState opened = dots.next(false, null);

@@ -1,8 +1,10 @@
 package coterie.storage.core;
 
+import coterie.ring.Partitioner;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.log.CommitLog;
 import coterie.storage.log.Tail;
+import coterie.storage.table.CellRows;
 import coterie.storage.table.SideReader;
 import coterie.storage.table.Table;
 import java.io.IOException;
@@ -19,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * costs nothing but the work.
  *
  * <p>What was acknowledged and cannot be read is damage. The shard goes on with all that can be,
- * and as one that may have forgotten what it held, until the other replicas have been asked.
+ * and as one that may have forgotten what it held, until the other replicas have been asked. It
+ * loses the partitions' own cells, by which their user notices that cells may be out of date.
  */
 final class Recovery {
 
@@ -29,6 +32,7 @@ final class Recovery {
     private final Tables tables;
     private final CommitLog log;
     private final Space space;
+    private final Partitioner partitioner;
     private final System.Logger reports;
     private final Map<Table, NavigableMap<byte[], byte @Nullable []>> rows =
             new EnumMap<>(Table.class);
@@ -39,10 +43,16 @@ final class Recovery {
      *
      * @param space whose reserve is given up where the disk is too full for what the log holds
      */
-    Recovery(Tables tables, CommitLog log, Space space, System.Logger reports) {
+    Recovery(
+            Tables tables,
+            CommitLog log,
+            Space space,
+            Partitioner partitioner,
+            System.Logger reports) {
         this.tables = tables;
         this.log = log;
         this.space = space;
+        this.partitioner = partitioner;
         this.reports = reports;
     }
 
@@ -58,7 +68,17 @@ final class Recovery {
         }
         Tail tail = stored == null ? log.latest() : log.tail(stored.run(), stored.commits());
         ShardState last = replay(tail, stored);
-        return stored == null || last == null ? anew(last) : last;
+        if (stored != null && last != null) {
+            return last;
+        }
+        return hasCells() ? commit(anew(last), true) : anew(last);
+    }
+
+    private boolean hasCells() {
+        try (Snapshot view = tables.writing().renew()) {
+            return partitioner.all().stream()
+                    .anyMatch(one -> view.get(Table.CELLS, CellRows.ownKey(one)) != null);
+        }
     }
 
     /**
@@ -87,7 +107,8 @@ final class Recovery {
                 damaged = true;
             }
             if (last != null && bytes >= MAX_BATCH_BYTES) {
-                commit(last, damaged);
+                // The state stays before the damage, so that it is found again after a crash.
+                commit(damaged && stored != null ? stored : last, damaged || stored == null);
             }
         }
         if (last == null || tail.numbers().isEmpty()) {
@@ -103,7 +124,7 @@ final class Recovery {
         reports.log(
                 System.Logger.Level.INFO,
                 tail.numbers().size() + " groups of updates were brought in from the commit log");
-        return commit(last, damaged);
+        return commit(last, damaged || stored == null);
     }
 
     private void take(Table table, byte[] key, byte @Nullable [] value) {
@@ -113,6 +134,9 @@ final class Recovery {
 
     private ShardState commit(ShardState state, boolean damaged) throws IOException {
         ShardState stored = damaged ? state.asStartedEmpty() : state;
+        if (damaged) {
+            partitioner.all().forEach(one -> take(Table.CELLS, CellRows.ownKey(one), null));
+        }
         try {
             tables.commit(rows, stored);
         } catch (IOException e) {

@@ -21,6 +21,11 @@ public final class CellRows {
 
     private CellRows() {}
 
+    /** Where a partition's own cell stands. */
+    public static byte[] ownKey(PartitionId partition) {
+        return RowKeys.partition(partition);
+    }
+
     /** A partition's own cell. */
     public static Cell own(Rows rows, PartitionId partition) {
         return cell(rows, rows.get(Table.CELLS, RowKeys.partition(partition)));

@@ -3,6 +3,10 @@ package coterie.storage.lmdb;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.Key;
+import coterie.ring.PartitionId;
+import coterie.storage.Cell;
+import coterie.storage.CellListener;
+import coterie.storage.CellUpdate;
 import coterie.storage.Held;
 import coterie.storage.OwedChange;
 import coterie.storage.UpdateOutcome;
@@ -22,6 +26,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -137,6 +142,7 @@ final class LogReplayTest {
             throws IOException {
         try (Shop shop = open(shard())) {
             acknowledgeStart(shop);
+            assertThat(putOwnCell(shop)).isEqualTo(Cell.Missing.MISSING);
         }
         Shop shop = open(shard());
         assertThat(shop.engine.startedEmpty()).isFalse();
@@ -152,6 +158,7 @@ final class LogReplayTest {
         alter(4096 + 60, 3);
         Shop damaged = open(copy());
         assertThat(damaged.engine.startedEmpty()).isTrue();
+        assertThat(putOwnCell(damaged)).as("what was left of it").isEqualTo(Cell.Missing.MISSING);
         assertThat(damaged.engine.statistics().damagedRecords()).isEqualTo(1);
         assertThat(isThere(damaged, "apple")).isTrue();
         assertThat(isThere(damaged, "pear")).isFalse();
@@ -173,12 +180,16 @@ final class LogReplayTest {
 
     @Test
     void aDamagedStateDoesNotLoseWhatTheLogHolds() throws IOException {
+        try (Shop shop = open(shard())) {
+            assertThat(putOwnCell(shop)).isEqualTo(Cell.Missing.MISSING);
+        }
         threeWritesAndACrash();
         try (LmdbTables tables = LmdbTables.open(shard(), SETTINGS)) {
             tables.damage(Table.SHARD, Inside.STATE_KEY);
         }
         try (Shop shop = open(shard())) {
             assertThat(shop.engine.startedEmpty()).isTrue();
+            assertThat(putOwnCell(shop)).as("what was left of it").isEqualTo(Cell.Missing.MISSING);
             assertThat(isThere(shop, "apple")).isTrue();
             assertThat(isThere(shop, "plum")).isTrue();
             put(shop, "cherry");
@@ -237,5 +248,21 @@ final class LogReplayTest {
         try (Shop again = open(shard())) {
             assertThat(names).allMatch(name -> isThere(again, name));
         }
+    }
+
+    /** Writes a partition's own cell, and returns what it held before. */
+    private static Cell putOwnCell(Shop shop) {
+        CompletableFuture<Cell> before = new CompletableFuture<>();
+        CellUpdate<Cell> put =
+                CellUpdate.of(cells -> {
+                    Cell held = cells.own();
+                    cells.putOwn(new byte[1]);
+                    return held;
+                });
+        shop.engine.change(
+                PartitionId.of(0),
+                put,
+                CellListener.of(before::complete, () -> before.cancel(false)));
+        return before.orTimeout(20, TimeUnit.SECONDS).join();
     }
 }
