@@ -3,6 +3,7 @@ package coterie.http;
 import coterie.http.Routes.Served;
 import coterie.replication.api.KeyValueStore;
 import coterie.replication.api.StrongKeys;
+import coterie.replication.api.StrongRequest;
 import coterie.replication.cluster.ClusterChanges;
 import coterie.replication.cluster.ClusterView;
 import coterie.ring.ClusterId;
@@ -111,7 +112,11 @@ public final class HttpApi {
         ContentReader contents = new ContentReader(parts.maxValueBytes(), budget);
         this.keys = new KeyRoutes(parts.store(), parts.cluster(), meter, admission, contents);
         this.list = new ListRoute(parts.store(), parts.cluster());
-        StrongRoutes strong = new StrongRoutes(parts.strong(), list, meter, admission, contents);
+        ContentReader strongContents =
+                new ContentReader(
+                        Math.min(parts.maxValueBytes(), StrongRequest.MAX_VALUE_BYTES), budget);
+        StrongRoutes strong =
+                new StrongRoutes(parts.strong(), list, meter, admission, strongContents);
         ChangeProgress progress = new ChangeProgress(parts.cluster(), System::nanoTime);
         progress.show(parts.registry());
         this.clusterRoutes =

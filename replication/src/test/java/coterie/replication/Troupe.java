@@ -93,16 +93,13 @@ public final class Troupe {
         Actor(NodeId self) {
             this.self = self;
             Mailbox mailbox = task -> mine(0, task);
+            SplittableRandom forDisk = new SplittableRandom(time.planned());
             shard =
                     new SimulatedShard(
                             disks.computeIfAbsent(self, _ -> new SimulatedDisk()),
                             membership().ring().partitioner(),
                             StorageSettings.defaults(1).withReserveBytes(0).withHintBytes(1 << 20),
-                            time.world(
-                                    mailbox,
-                                    this::mine,
-                                    SYNC_NANOS,
-                                    new SplittableRandom(time.planned())));
+                            time.world(mailbox, this::mine, SYNC_NANOS, forDisk));
             NodeSettings settings =
                     new NodeSettings(
                             NodeSettings.DEFAULT.siblings(),
@@ -206,9 +203,7 @@ public final class Troupe {
     public record Folder(SimulatedDisk disk, byte[] lives) {}
 
     public Folder copy(String name) {
-        return new Folder(
-                Objects.requireNonNull(disks.get(id(name))).copy(),
-                Objects.requireNonNull(lives.get(id(name))));
+        return new Folder(disk(name).copy(), Objects.requireNonNull(lives.get(id(name))));
     }
 
     /** Puts a copy in the place of what a node has that does not run. */
@@ -237,7 +232,7 @@ public final class Troupe {
             actor(name).shard.drain();
             pass(20);
         }
-        SimulatedDisk disk = Objects.requireNonNull(disks.get(id(name)));
+        SimulatedDisk disk = disk(name);
         byte[] row = KeyCodec.recordKey(membership().ring().partitioner().of(key), key);
         if (!disk.corrupt(Table.RECORDS, row) && !disk.corrupt(Table.CELLS, row)) {
             throw new IllegalArgumentException(name + " holds nothing of " + key);
@@ -266,6 +261,10 @@ public final class Troupe {
 
     private Actor actor(String name) {
         return Objects.requireNonNull(actors.get(id(name)), name + " does not run");
+    }
+
+    public SimulatedDisk disk(String name) {
+        return Objects.requireNonNull(disks.get(id(name)));
     }
 
     public Node node(String name) {
@@ -383,7 +382,7 @@ public final class Troupe {
 
     /** All that may hold copies of the key by a ring, in their order. */
     public static List<NodeId> list(Ring ring, Key key) {
-        return ring.preferenceList(ring.partitioner().of(key), Arrival.PLACES).primaries();
+        return primaries(ring, key, Arrival.PLACES);
     }
 
     /** The first n of the preference list of a ring. */

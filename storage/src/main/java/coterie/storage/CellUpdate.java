@@ -19,12 +19,13 @@ public interface CellUpdate<A> {
     /** Whether it may draw on the space that is reserved for deletes when the disk is full. */
     boolean mayUseReserve();
 
-    /**
-     * The update that a function makes.
-     *
-     * @param sizeBytes of the values that it brings; without any it may use the reserve
-     */
-    static <A> CellUpdate<A> of(long sizeBytes, Function<Cells, A> change) {
+    /** The update that a function makes which brings no value, and so may use the reserve. */
+    static <A> CellUpdate<A> of(Function<Cells, A> change) {
+        return of(0, true, change);
+    }
+
+    /** The update that a function makes. */
+    static <A> CellUpdate<A> of(long sizeBytes, boolean mayUseReserve, Function<Cells, A> change) {
         return new CellUpdate<>() {
             @Override
             public A apply(Cells cells) {
@@ -38,7 +39,7 @@ public interface CellUpdate<A> {
 
             @Override
             public boolean mayUseReserve() {
-                return sizeBytes == 0;
+                return mayUseReserve;
             }
         };
     }

@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 public record StrongRequest(
         Key key, @Nullable Change change, @Nullable Fence fence, long timeoutNanos) {
 
+    /** The most bytes of a value whatever the settings say: each promise rewrites and sends it. */
+    public static final int MAX_VALUE_BYTES = 4 << 20;
+
     /**
      * What is to become of the key.
      *

@@ -123,10 +123,6 @@ public class Proposer {
         return MOST_IN_ROUND;
     }
 
-    List<Proposal> round() {
-        return round;
-    }
-
     private void prepare() {
         phase = Phase.PREPARING;
         chosen = null;
@@ -301,6 +297,11 @@ public class Proposer {
             end(null);
             goOn();
         }
+    }
+
+    /** The round cannot succeed, so its proposals are withdrawn. */
+    public void giveUp() {
+        List.copyOf(round).forEach(this::withdraw);
     }
 
     /** The ring has changed, and with it all promises are void. */

@@ -53,8 +53,10 @@ record Acceptors(long epoch, boolean isSettled, long wallMillis) {
         if (partition == null) {
             return Optional.empty();
         }
-        Acceptor acceptor = of(partition, cells.get(key));
-        Register before = acceptor.register();
+        Cell ofKey = cells.get(key);
+        Acceptor acceptor = of(partition, ofKey);
+        // A damaged cell is stored in any case, or its promise would rise with the partition's.
+        Register before = ofKey instanceof Cell.Damaged ? null : acceptor.register();
         Optional<A> answer = step.apply(acceptor);
         Register after = acceptor.register();
         if (!acceptor.partition().equals(partition)) {

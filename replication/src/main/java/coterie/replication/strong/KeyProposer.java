@@ -29,8 +29,8 @@ final class KeyProposer implements Proposer.Port {
 
     private static final int MOST_DOUBLINGS = 7;
 
-    /** The patience doubles up to this, so that rounds end on slow disks and with large values. */
-    private static final long MOST_PATIENCE_NANOS = 16_000_000_000L;
+    /** A phase may take this share of a request's time before the round begins again. */
+    private static final int PATIENCE_SHARE = 3;
 
     private final ShardContext shard;
     private final StrongReplica replica;
@@ -79,6 +79,7 @@ final class KeyProposer implements Proposer.Port {
 
     void propose(Wish wish, long timeoutNanos, Listener listener) {
         unanswered++;
+        patienceNanos = Math.max(patienceNanos, timeoutNanos / PATIENCE_SHARE);
         Environment.Timer[] deadline = new Environment.Timer[1];
         Proposal proposal =
                 new Proposal(
@@ -125,7 +126,7 @@ final class KeyProposer implements Proposer.Port {
                         replica,
                         key,
                         proposal,
-                        patienceNanos,
+                        Latencies.MOST_SILENCE_NANOS,
                         () -> proposer.settle(proposal))
                 .start();
     }
@@ -153,7 +154,6 @@ final class KeyProposer implements Proposer.Port {
                         && answer instanceof Answer.Voted
                         && !proposer.isAsking(question)) {
                     attempts = 0;
-                    patienceNanos = Latencies.MOST_SILENCE_NANOS;
                     owner.waits(key, false);
                 }
             }
@@ -162,9 +162,7 @@ final class KeyProposer implements Proposer.Port {
         @Override
         public void over() {
             if (proposer.isAsking(question)) {
-                if (states.containsValue(ReplicaState.TIMEOUT)) {
-                    patienceNanos = Math.min(2 * patienceNanos, MOST_PATIENCE_NANOS);
-                }
+
                 owner.waits(key, true);
                 beginAgainAfter(0);
             }
@@ -177,7 +175,12 @@ final class KeyProposer implements Proposer.Port {
         }
 
         private void beginAgain() {
-            if (proposer.isAsking(question)) {
+            if (!proposer.isAsking(question)) {
+                return;
+            }
+            if (StrongKeySpace.areFull(shard, key, states)) {
+                proposer.giveUp();
+            } else {
                 attempts++;
                 shard.happened(Event.STRONG_SECOND_ROUND);
                 proposer.beginAgain();

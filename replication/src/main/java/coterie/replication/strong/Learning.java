@@ -42,6 +42,7 @@ final class Learning {
 
     private final ShardContext shard;
     private final PartitionId partition;
+    private final boolean isWhole;
     private final Epoch epoch;
     private final Acceptors acceptors;
     private final Consumer<PartitionState> learned;
@@ -58,11 +59,17 @@ final class Learning {
     private boolean salvages;
 
     /**
+     * @param isWhole whether this node is so already, and learns only for the list to come
      * @param learned hears of the partition once it is whole on disk
      */
-    Learning(ShardContext shard, PartitionId partition, Consumer<PartitionState> learned) {
+    Learning(
+            ShardContext shard,
+            PartitionId partition,
+            boolean isWhole,
+            Consumer<PartitionState> learned) {
         this.shard = shard;
         this.partition = partition;
+        this.isWhole = isWhole;
         this.epoch = shard.epoch();
         this.acceptors = Acceptors.now(shard);
         this.learned = learned;
@@ -150,9 +157,12 @@ final class Learning {
                                 (long) KeyCell.OVERHEAD_BYTES
                                         + KeyCell.valueBytes(held.copy().state()))
                         .sum();
+        // A whole replica has nearly all of it, and the change may be what frees its full disk.
         CellUpdate<Boolean> copies =
                 CellUpdate.of(
-                        bytes, cells -> registers.stream().allMatch(held -> hear(cells, held)));
+                        bytes,
+                        isWhole,
+                        cells -> registers.stream().allMatch(held -> hear(cells, held)));
         Consumer<Boolean> taken =
                 isTaken -> {
                     if (isTaken) {
@@ -183,15 +193,13 @@ final class Learning {
 
     private void complete(LongConsumer next) {
         CellUpdate<Optional<PartitionState>> update =
-                CellUpdate.of(
-                        0,
-                        cells -> {
-                            Optional<PartitionState> whole =
-                                    Optional.ofNullable(acceptors.partition(cells.own()))
-                                            .map(PartitionState::completed);
-                            whole.ifPresent(state -> OwnCell.put(cells, state));
-                            return whole;
-                        });
+                CellUpdate.of(cells -> {
+                    Optional<PartitionState> whole =
+                            Optional.ofNullable(acceptors.partition(cells.own()))
+                                    .map(PartitionState::completed);
+                    whole.ifPresent(state -> OwnCell.put(cells, state));
+                    return whole;
+                });
         Consumer<Optional<PartitionState>> durable =
                 whole -> {
                     whole.ifPresent(learned);

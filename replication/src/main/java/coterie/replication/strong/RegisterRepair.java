@@ -32,7 +32,7 @@ final class RegisterRepair {
     private static final int MOST_KEYS = 16;
 
     /** A damaged replica refuses the first round, which tells how high the next one has to be. */
-    private static final int MOST_ROUNDS = 3;
+    private static final int MOST_ROUNDS = 4;
 
     /** How long the replicas beyond a majority are given to vote. */
     private static final long VOTE_NANOS = 50_000_000L;
@@ -131,6 +131,7 @@ final class RegisterRepair {
                                     shard.rings().partitionOf(key),
                                     CellUpdate.of(
                                             KeyCell.valueBytes(newest.state()),
+                                            false,
                                             cells ->
                                                     acceptors.change(cells, key, step).isPresent()),
                                     CellListener.of(done, () -> done.accept(false)));

@@ -47,11 +47,8 @@ final class StrongCoordinator {
     }
 
     /** Carries out a client's request. */
-    void request(StrongRequest request, Consumer<StrongOutcome> listener) {
-        if (!shard.inFlight().admit(listener)) {
-            return;
-        }
-        Consumer<StrongOutcome> client = shard.inFlight().counted(listener);
+    void request(StrongRequest request, Consumer<StrongOutcome> client) {
+
         if (request.change() == null) {
             read(request, request.fence() == null ? LOOKS : 1, client);
         } else {
@@ -111,6 +108,10 @@ final class StrongCoordinator {
     private void take(RegisterRequest.Propose request, Consumer<Reply> answer) {
         if (!request.epoch().equals(shard.epoch())) {
             answer.accept(new Reply.Refused(request.id(), shard.epoch(), Reply.Reason.OTHER_EPOCH));
+            return;
+        }
+        if (!shard.rings().agreed().strong().areAgreed()) {
+            answer.accept(new Reply.Refused(request.id(), shard.epoch(), Reply.Reason.NOT_READY));
             return;
         }
         Consumer<StrongOutcome> asker =

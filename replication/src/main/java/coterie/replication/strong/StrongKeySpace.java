@@ -26,7 +26,10 @@ final class StrongKeySpace {
     /** So many primaries has each strong key, or all members where there are fewer. */
     static int copies(ShardContext shard) {
         StrongTerms terms = shard.rings().agreed().strong();
-        return terms.areAgreed() ? terms.copies() : StrongTerms.DEFAULT_COPIES;
+        if (!terms.areAgreed()) {
+            throw new IllegalStateException("no quorum is known before the copies are agreed on");
+        }
+        return terms.copies();
     }
 
     static boolean isSettled(ShardContext shard) {
@@ -38,15 +41,27 @@ final class StrongKeySpace {
         return shard.epoch().equals(shard.rings().agreed().strong().lossAcceptedAt());
     }
 
+    /** Whether so many of the key's replicas have no room that the others are no quorum. */
+    static boolean areFull(ShardContext shard, Key key, Map<NodeId, ReplicaState> states) {
+        return !electorate(shard, key).isQuorum(node -> states.get(node) != ReplicaState.FULL);
+    }
+
     /** What a client is told where too few of the key's replicas took part. */
     static Failure notMet(
             ShardContext shard,
             Key key,
             Map<NodeId, ReplicaState> states,
             Failure.Outcome outcome) {
+        if (outcome == Failure.Outcome.NOTHING_DONE && areFull(shard, key, states)) {
+            return Failure.StorageFull.FULL;
+        }
         List<ReplicaReport> reports = new ArrayList<>();
-        states.forEach(
-                (node, state) -> reports.add(new ReplicaReport(Target.primary(node), state)));
+        for (NodeId node : electorate(shard, key).members()) {
+            boolean isInReach = node.equals(shard.self()) || shard.isInReach(node);
+            ReplicaState unasked = isInReach ? ReplicaState.PENDING : ReplicaState.UNREACHABLE;
+            reports.add(
+                    new ReplicaReport(Target.primary(node), states.getOrDefault(node, unasked)));
+        }
         int received = Collections.frequency(states.values(), ReplicaState.OK);
         return new Failure.QuorumNotMet(
                 electorate(shard, key).majority(), received, reports, outcome);

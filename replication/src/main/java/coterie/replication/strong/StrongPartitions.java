@@ -32,7 +32,7 @@ final class StrongPartitions {
     private static final long RETRY_NANOS = 100_000_000L;
 
     /** So many partitions fetch a page at once. */
-    private static final int MOST_FETCHING = 8;
+    private static final int MOST_FETCHING = 4;
 
     private final ShardContext shard;
     private final List<PartitionId> partitions;
@@ -80,7 +80,7 @@ final class StrongPartitions {
         for (PartitionId partition : partitions) {
             takeDisk(
                     partition,
-                    CellUpdate.of(0, cells -> OwnCell.takeDisk(cells, id, isAnother)),
+                    CellUpdate.of(cells -> OwnCell.takeDisk(cells, id, isAnother)),
                     taken -> {
                         ids.add(taken);
                         if (ids.size() == partitions.size()) {
@@ -187,7 +187,7 @@ final class StrongPartitions {
                 .change(
                         partition,
                         CellUpdate.of(
-                                0, cells -> OwnCell.comeTo(cells, partition, epoch, part, agreed)),
+                                cells -> OwnCell.comeTo(cells, partition, epoch, part, agreed)),
                         CellListener.of(
                                 durable,
                                 () ->
@@ -208,7 +208,10 @@ final class StrongPartitions {
         if (toLearn.contains(partition) && hasToLearn) {
             enqueue(
                     new Learning(
-                            shard, partition, whileCurrent(whole -> learned(partition, whole))));
+                            shard,
+                            partition,
+                            state.whole(),
+                            whileCurrent(whole -> learned(partition, whole))));
         } else {
             learned(partition, state);
         }

@@ -14,6 +14,7 @@ import coterie.ring.PartitionId;
 import coterie.storage.Cell;
 import coterie.storage.CellListener;
 import coterie.storage.CellUpdate;
+import coterie.storage.Cells;
 import coterie.storage.UpdateOutcome;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -48,8 +49,24 @@ final class StrongReplica {
                             request.key(),
                             (own, ofKey) ->
                                     listener.accept(reply(request, read(request, own, ofKey))));
+        } else if (request.question() instanceof Question.Prepare) {
+            // A promise rewrites the whole cell, and without one nobody could delete on a full
+            // disk.
+            shard.engine()
+                    .readCells(
+                            request.key(),
+                            (_, ofKey) ->
+                                    change(
+                                            request,
+                                            ofKey.sizeBytes(),
+                                            !(ofKey instanceof Cell.Missing),
+                                            listener));
         } else {
-            change(request, listener);
+            int bytes =
+                    request.question() instanceof Question.Accept accept
+                            ? KeyCell.valueBytes(accept.state())
+                            : 0;
+            change(request, bytes, bytes == 0, listener);
         }
     }
 
@@ -58,7 +75,7 @@ final class StrongReplica {
         if (!request.epoch().equals(shard.epoch())) {
             return new Reply.Refused(request.id(), shard.epoch(), Reason.OTHER_EPOCH);
         }
-        return shard.knowsItsAge()
+        return shard.knowsItsAge() && shard.rings().agreed().strong().areAgreed()
                 ? null
                 : new Reply.Refused(request.id(), shard.epoch(), Reason.NOT_READY);
     }
@@ -87,7 +104,16 @@ final class StrongReplica {
         return Optional.of(answer);
     }
 
-    private void change(RegisterRequest.Ask request, Consumer<Reply> listener) {
+    private void change(
+            RegisterRequest.Ask request,
+            long bytes,
+            boolean mayUseReserve,
+            Consumer<Reply> listener) {
+        Reply refusal = refusal(shard, request);
+        if (refusal != null) {
+            listener.accept(refusal);
+            return;
+        }
         long deadline = shard.environment().nanos() + request.timeoutMillis() * 1_000_000L;
         PartitionId partition = shard.rings().partitionOf(request.key());
         CellListener<Optional<Answer>> replying =
@@ -109,14 +135,19 @@ final class StrongReplica {
                                 new Reply.Refused(request.id(), shard.epoch(), Reason.of(outcome)));
                     }
                 };
-        shard.engine().change(partition, update(request.key(), request.question()), replying);
+        shard.engine()
+                .change(
+                        partition,
+                        CellUpdate.of(
+                                bytes, mayUseReserve, update(request.key(), request.question())),
+                        replying);
     }
 
     /**
      * A replica that is not whole promises nothing in a settled ring: the promise would count in no
      * quorum, and overwrite a register from which an operator may have to salvage the key.
      */
-    private CellUpdate<Optional<Answer>> update(Key key, Question question) {
+    private Function<Cells, Optional<Answer>> update(Key key, Question question) {
         Acceptors acceptors = Acceptors.now(shard);
         boolean needsWhole = question instanceof Question.Prepare && acceptors.isSettled();
         Function<Acceptor, Optional<Answer>> step =
@@ -124,9 +155,7 @@ final class StrongReplica {
                         needsWhole && acceptor.register() == null && !acceptor.partition().whole()
                                 ? Optional.empty()
                                 : Optional.of(acceptor.answer(question));
-        int bytes =
-                question instanceof Question.Accept accept ? KeyCell.valueBytes(accept.state()) : 0;
-        return CellUpdate.of(bytes, cells -> acceptors.change(cells, key, step));
+        return cells -> acceptors.change(cells, key, step);
     }
 
     private Reply reply(RegisterRequest.Ask request, Optional<Answer> answer) {

@@ -1,5 +1,6 @@
 package coterie.replication.strong;
 
+import coterie.replication.api.Failure;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.StrongOutcome;
@@ -15,9 +16,13 @@ import coterie.ring.PartitionId;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 
 /** The strong keys of one shard: builds their roles, and brings each request to the right one. */
 public final class StrongShard {
+
+    /** How often a cluster's first requests look whether the copies are agreed on. */
+    private static final long PAUSE_NANOS = 10_000_000L;
 
     private final ShardContext shard;
     private final StrongReplica replica;
@@ -47,14 +52,52 @@ public final class StrongShard {
 
     /** Carries out a client's request. */
     public void request(StrongRequest request, Consumer<StrongOutcome> listener) {
-        coordinator.request(request, listener);
+        if (shard.inFlight().admit(listener)) {
+            Consumer<StrongOutcome> client = shard.inFlight().counted(listener);
+            awaitCopies(
+                    request.timeoutNanos(),
+                    client,
+                    left -> coordinator.request(request.within(left), client));
+        }
     }
 
     /** Lists a bucket's keys. */
     public void list(ListRequest request, Consumer<ListOutcome> listener) {
         if (shard.inFlight().admit(listener)) {
-            new ListOperation<>(shard, request, listing, shard.inFlight().counted(listener))
-                    .start();
+            Consumer<ListOutcome> client = shard.inFlight().counted(listener);
+            awaitCopies(
+                    request.timeoutNanos(),
+                    client,
+                    left -> {
+                        ListRequest rest =
+                                new ListRequest(
+                                        request.bucket(),
+                                        request.prefix(),
+                                        request.after(),
+                                        request.limit(),
+                                        left);
+                        new ListOperation<>(shard, rest, listing, client).start();
+                    });
+        }
+    }
+
+    /** A node that guessed the number of copies could take a minority for a majority. */
+    private void awaitCopies(
+            long timeoutNanos, Consumer<? super Failure> failed, LongConsumer withTimeLeft) {
+        if (shard.rings().agreed().strong().areAgreed()) {
+            withTimeLeft.accept(timeoutNanos);
+        } else if (timeoutNanos <= PAUSE_NANOS) {
+            failed.accept(new Failure.NotReady("the voters have not agreed on strong keys yet"));
+        } else {
+            long deadline = shard.environment().nanos() + timeoutNanos;
+            shard.environment()
+                    .after(
+                            PAUSE_NANOS,
+                            () ->
+                                    awaitCopies(
+                                            Math.max(1, deadline - shard.environment().nanos()),
+                                            failed,
+                                            withTimeLeft));
         }
     }
 

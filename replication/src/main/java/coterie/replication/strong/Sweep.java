@@ -187,7 +187,7 @@ final class Sweep {
         shard.engine()
                 .change(
                         partition,
-                        CellUpdate.of(0, cells -> remove(acceptors, cells, keys)),
+                        CellUpdate.of(cells -> remove(acceptors, cells, keys)),
                         CellListener.of(removed, () -> removed.accept(false)));
     }
 

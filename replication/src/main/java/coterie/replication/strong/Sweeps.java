@@ -21,6 +21,9 @@ final class Sweeps {
     /** How long the other replicas are given to start, or to come to an epoch. */
     static final long SETTLE_NANOS = 5_000_000_000L;
 
+    /** So often a failed repair is tried again, ever later, before it is left to the rounds. */
+    private static final int MOST_RETRIES = 6;
+
     private static final long SCRUB_NANOS = 86_400_000_000_000L;
 
     private final ShardContext shard;
@@ -30,6 +33,7 @@ final class Sweeps {
     private final SequencedSet<PartitionId> due = new LinkedHashSet<>();
     private final Set<PartitionId> toSalvage = new TreeSet<>();
     private final Map<PartitionId, Integer> unrepaired = new TreeMap<>();
+    private final Map<PartitionId, Integer> failures = new TreeMap<>();
     private final List<PartitionId> all;
     private boolean isSweeping;
     private boolean isPlanned;
@@ -116,10 +120,28 @@ final class Sweeps {
         if (!result.isClean()) {
             unclean.add(partition);
         }
+        if (result.unrepaired() == 0) {
+            failures.remove(partition);
+        } else {
+            retryLater(partition);
+        }
         unrepaired.put(partition, result.unrepaired());
         unrepaired.remove(partition, 0);
         unrepairedKeys = unrepaired.values().stream().mapToInt(Integer::intValue).sum();
         next();
+    }
+
+    private void retryLater(PartitionId partition) {
+        int failed = failures.merge(partition, 1, Integer::sum);
+        if (failed <= MOST_RETRIES) {
+            shard.environment()
+                    .after(
+                            (SETTLE_NANOS / 2) << (failed - 1),
+                            () -> {
+                                due.add(partition);
+                                next();
+                            });
+        }
     }
 
     /** How many keys the last sweeps could not repair; from any thread. */

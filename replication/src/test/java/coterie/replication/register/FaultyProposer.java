@@ -21,11 +21,6 @@ final class FaultyProposer extends Proposer {
         return 2;
     }
 
-    /** All proposals of the round run out of time. */
-    void giveUp() {
-        List.copyOf(round()).forEach(this::withdraw);
-    }
-
     @Override
     boolean isChosen(Ballot latest) {
         return fault == RegisterFault.FAIL_AT_ONCE

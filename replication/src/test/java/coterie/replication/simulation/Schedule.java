@@ -1,6 +1,5 @@
 package coterie.replication.simulation;
 
-import java.util.Comparator;
 import java.util.PriorityQueue;
 
 /**
@@ -11,9 +10,7 @@ import java.util.PriorityQueue;
  */
 final class Schedule {
 
-    private final PriorityQueue<Entry> entries =
-            new PriorityQueue<>(
-                    Comparator.comparingLong(Entry::at).thenComparingLong(Entry::sequence));
+    private final PriorityQueue<Entry> entries = new PriorityQueue<>();
     private final Trace trace;
     private long now;
     private long planned;
@@ -22,7 +19,16 @@ final class Schedule {
         this.trace = trace;
     }
 
-    private record Entry(long at, long sequence, String what, Runnable task) {}
+    private record Entry(long at, long sequence, String what, Runnable task)
+            implements Comparable<Entry> {
+
+        @Override
+        public int compareTo(Entry other) {
+            return at != other.at
+                    ? Long.compare(at, other.at)
+                    : Long.compare(sequence, other.sequence);
+        }
+    }
 
     /** Plans a task. */
     void after(long delayNanos, String what, Runnable task) {

@@ -100,15 +100,20 @@ public final class Simulation {
 
     /** Runs the scenario and tells of everything that happens. */
     public static Result run(Scenario scenario, Witness witness) {
-        return new Simulation(scenario, witness).run(_ -> {});
+        return new Simulation(scenario, witness).run(_ -> {}, true);
     }
 
     /** Runs the scenario, in which happens what the plot has its director do. */
     static Result run(Scenario scenario, Witness witness, Consumer<Director> plot) {
-        return new Simulation(scenario, witness).run(plot);
+        return new Simulation(scenario, witness).run(plot, true);
     }
 
-    private Result run(Consumer<Director> plot) {
+    /** The same until the trouble ends, for a plot that judges the healing by itself. */
+    static Result runUntilHealing(Scenario scenario, Witness witness, Consumer<Director> plot) {
+        return new Simulation(scenario, witness).run(plot, false);
+    }
+
+    private Result run(Consumer<Director> plot, boolean awaitsHealing) {
         cluster.machines().forEach(Machine::start);
         runWhile(() -> schedule.now() < READY_NANOS && !isVerified());
         clients.forEach(Client::start);
@@ -123,7 +128,7 @@ public final class Simulation {
         nemesis.stop();
         operator.stop();
         healing.start();
-        runWhile(() -> !healing.isDone());
+        runWhile(() -> awaitsHealing && !healing.isDone());
         return new Result(
                 cluster.scenario(),
                 trace.hash(),

@@ -49,7 +49,7 @@ class StrongKeysSimulationTest {
     private static Simulation.Result run(long seed, List<StrongPlot> plots) {
         Scenario scenario =
                 Scenario.ofChanges(seed, seed % SHARE_OF_CHANGES == 0 ? CHANGES : 0, Fault.NONE);
-        return Simulation.run(
+        return Simulation.runUntilHealing(
                 scenario,
                 (_, _, _) -> {},
                 director -> {

@@ -6,9 +6,9 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.codec.KeyCodec;
+import coterie.storage.table.CellRows;
 import coterie.storage.table.Table;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -24,9 +24,9 @@ final class StrongPlot {
     private static final long TURN_NANOS = 1_000 * Scenario.MILLIS;
 
     /** For so many turns in a row the operator sees a loss before it is accepted. */
-    private static final int PATIENCE_TURNS = 20;
+    private static final int PATIENCE_TURNS = 30;
 
-    private static final int LAST_TURNS = 120;
+    private static final int LAST_TURNS = 200;
 
     private final Cluster cluster;
     private final SplittableRandom random;
@@ -60,9 +60,10 @@ final class StrongPlot {
         Machine machine = cluster.machines().get(random.nextInt(cluster.machines().size()));
         Key key = clients.keys().get(random.nextInt(clients.keys().size()));
         PartitionId partition = cluster.partitioner().of(key);
-        byte[] ofKey = KeyCodec.recordKey(partition, key);
-        // The row of the partition's own cell is the number with which its keys' rows begin.
-        byte[] row = random.nextInt(20) == 0 ? Arrays.copyOf(ofKey, Short.BYTES) : ofKey;
+        byte[] row =
+                random.nextInt(20) == 0
+                        ? CellRows.ownKey(partition)
+                        : KeyCodec.recordKey(partition, key);
         if (machine.disks().disk(machine.disks().shardOf(key)).corrupt(Table.CELLS, row)) {
             cluster.schedule().note("damage", machine.id() + " " + key + " " + row.length);
             damaged.add(machine.id());
@@ -91,6 +92,12 @@ final class StrongPlot {
                 .reduce(StrongStatus.NONE, StrongStatus::plus);
     }
 
+    private boolean isAtRest() {
+        return !cluster.servers().isEmpty()
+                && !cluster.isChanging()
+                && status().equals(StrongStatus.NONE);
+    }
+
     boolean hasAcceptedLoss() {
         return beforeLoss != null;
     }
@@ -99,23 +106,29 @@ final class StrongPlot {
         return clients.answered();
     }
 
-    /** Reads all keys once the run has healed, and says what is wrong. */
+    /** Reads all keys once the ring has come to rest, and says what is wrong. */
     List<String> finish() {
         Set<Key> unread = new TreeSet<>(clients.keys());
-        for (int turn = 0;
-                turn < LAST_TURNS && !(unread.isEmpty() && status().equals(StrongStatus.NONE));
-                turn++) {
-            unread.forEach(key ->
-                    clients.read(
-                            key,
-                            isAnswered -> unread.removeIf(one -> isAnswered && one.equals(key))));
+        for (int turn = 0; turn < LAST_TURNS && !(unread.isEmpty() && isAtRest()); turn++) {
+            if (isAtRest()) {
+                unread.forEach(key ->
+                        clients.read(
+                                key,
+                                isAnswered ->
+                                        unread.removeIf(one -> isAnswered && one.equals(key))));
+            }
             long until = cluster.schedule().now() + TURN_NANOS;
             while (cluster.schedule().step(until)) {}
         }
         List<String> wrong = new ArrayList<>();
         cluster.findings().violations().forEach(one -> wrong.add(one.toString()));
-        if (!unread.isEmpty() || !status().equals(StrongStatus.NONE)) {
-            wrong.add(unread + " stay silent, with " + status());
+        if (!unread.isEmpty() || !isAtRest()) {
+            wrong.add(
+                    unread
+                            + " stay silent at epoch "
+                            + cluster.topology().epoch()
+                            + ", with "
+                            + status());
         }
         cluster.targets().stream()
                 .filter(node -> cluster.machine(node).hasLostSince(0))

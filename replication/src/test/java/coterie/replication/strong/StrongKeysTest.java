@@ -222,4 +222,13 @@ class StrongKeysTest {
                 .hasSize(2 + 2 + 2 + 1)
                 .endsWith(Question.Read.OUTLINE);
     }
+
+    @Test
+    void aNodeThatDoesNotKnowTheCopiesAsksNobody() {
+        Troupe fresh = new Troupe(5, 4);
+        fresh.node("n1").findDisk(_ -> {});
+
+        assertThat(StrongTroupe.read(fresh, "n1", "k")).isEqualTo("NotReady");
+        assertThat(fresh.said("n1", RegisterRequest.Ask.class)).isEmpty();
+    }
 }

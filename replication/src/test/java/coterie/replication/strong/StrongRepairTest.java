@@ -4,6 +4,7 @@ import static coterie.replication.strong.StrongTroupe.cells;
 import static coterie.replication.strong.StrongTroupe.change;
 import static coterie.replication.strong.StrongTroupe.first;
 import static coterie.replication.strong.StrongTroupe.key;
+import static coterie.replication.strong.StrongTroupe.primaries;
 import static coterie.replication.strong.StrongTroupe.read;
 import static coterie.replication.strong.StrongTroupe.send;
 import static coterie.replication.strong.StrongTroupe.start;
@@ -252,5 +253,38 @@ class StrongRepairTest {
         assertThat(first(troupe, answers)).isInstanceOf(Failure.QuorumNotMet.class);
 
         assertThat(troupe.node("n1").strongStatus().waitingKeys()).isZero();
+    }
+
+    @Test
+    void aDamagedRegisterIsRepairedWhileItsNeighboursAreWritten() {
+        String node = primaries(troupe, "k").getFirst();
+        change(troupe, node, "k", "v");
+        troupe.damage(node, key("k"));
+
+        troupe.node(node).repair().startRound(_ -> {});
+        for (int turn = 0; turn < 100; turn++) {
+            IntStream.range(0, 12).forEach(i -> send(troupe, node, "other" + i, write("w", null)));
+            troupe.pass(10);
+        }
+
+        assertThat(values(node)).contains("v");
+    }
+
+    @Test
+    void withFullDisksWritesFailAtOnceWhileDeletesAndAJoinGoOn() {
+        IntStream.range(0, 20).forEach(i -> change(troupe, "n1", "k" + i, "v"));
+        NODES.forEach(node -> troupe.disk(node).fill(false));
+        troupe.pass(100);
+        List<StrongOutcome> refused = send(troupe, "n1", "new", write("v", null));
+        troupe.pass(100);
+        assertThat(refused).containsExactly(Failure.StorageFull.FULL);
+
+        troupe.join("n4");
+        start(troupe, "n4");
+        troupe.pass(2_000);
+
+        NODES.forEach(
+                node -> assertThat(troupe.node(node).strongStatus()).isEqualTo(StrongStatus.NONE));
+        change(troupe, "n1", "k0", null);
     }
 }
