@@ -8,6 +8,7 @@ import coterie.replication.shard.ShardContext;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
+import coterie.storage.Cell;
 import coterie.storage.CellListener;
 import coterie.storage.CellUpdate;
 import java.util.ArrayDeque;
@@ -105,8 +106,24 @@ final class StrongPartitions {
                                 durable, () -> shard.environment().after(RETRY_NANOS, again)));
     }
 
-    /** A partition's own cell cannot be read. */
-    void lostOwnCell() {
+    /** Looks whether the partition's own cell can still be read; its loss is that of the disk. */
+    void checkOwnCell(PartitionId partition) {
+        if (states.containsKey(partition)) {
+            Consumer<Boolean> found =
+                    whileCurrent(isSound -> {
+                        if (!isSound) {
+                            lostOwnCell();
+                        }
+                    });
+            shard.engine()
+                    .change(
+                            partition,
+                            CellUpdate.of(cells -> cells.own() instanceof Cell.Holds),
+                            CellListener.of(found, () -> {}));
+        }
+    }
+
+    private void lostOwnCell() {
         if (hasTakenDisk) {
             hasTakenDisk = false;
             shard.findDiskAgain();
@@ -235,6 +252,7 @@ final class StrongPartitions {
 
     private void stepped(Learning learning, long pauseNanos) {
         fetching--;
+        checkOwnCell(learning.partition());
         if (learning.isLost()
                 ? lost.add(learning.partition())
                 : lost.remove(learning.partition())) {

@@ -84,9 +84,7 @@ final class StrongReplica {
         Acceptors acceptors = Acceptors.now(shard);
         PartitionState partition = acceptors.partition(own);
         if (partition == null) {
-            if (own instanceof Cell.Damaged) {
-                upkeep.lostOwnCell();
-            }
+
             return Optional.empty();
         }
         Answer answer = acceptors.of(partition, ofKey).answer(request.question());
@@ -163,8 +161,10 @@ final class StrongReplica {
         if (refusal != null) {
             return refusal;
         }
-        return answer.isPresent()
-                ? new RegisterReply.Said(request.id(), request.epoch(), answer.get())
-                : new Reply.Refused(request.id(), request.epoch(), Reason.NOT_READY);
+        if (answer.isEmpty()) {
+            upkeep.checkOwnCell(shard.rings().partitionOf(request.key()));
+            return new Reply.Refused(request.id(), request.epoch(), Reason.NOT_READY);
+        }
+        return new RegisterReply.Said(request.id(), request.epoch(), answer.get());
     }
 }

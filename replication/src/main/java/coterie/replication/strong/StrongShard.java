@@ -178,8 +178,8 @@ public final class StrongShard {
         }
 
         @Override
-        public void lostOwnCell() {
-            partitions.lostOwnCell();
+        public void checkOwnCell(PartitionId partition) {
+            partitions.checkOwnCell(partition);
         }
     }
 }

@@ -103,6 +103,7 @@ final class Sweeps {
                     && StrongKeySpace.isSettled(shard)) {
                 isSweeping = true;
                 unclean.remove(partition);
+                partitions.checkOwnCell(partition);
                 new Sweep(
                                 shard,
                                 repair,

@@ -12,6 +12,6 @@ interface Upkeep {
     /** A replica of the key is damaged, or has not voted for what it holds. */
     void repair(Key key);
 
-    /** A partition's own cell cannot be read, which is as bad as a lost disk. */
-    void lostOwnCell();
+    /** The node turned out to take no part in the partition, perhaps since its own cell is lost. */
+    void checkOwnCell(PartitionId partition);
 }

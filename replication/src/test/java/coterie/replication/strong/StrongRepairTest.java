@@ -21,7 +21,10 @@ import coterie.replication.api.StrongStatus;
 import coterie.replication.message.RegisterRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
+import coterie.ring.PartitionId;
 import coterie.ring.RingChange;
+import coterie.storage.table.CellRows;
+import coterie.storage.table.Table;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -286,5 +289,20 @@ class StrongRepairTest {
         NODES.forEach(
                 node -> assertThat(troupe.node(node).strongStatus()).isEqualTo(StrongStatus.NONE));
         change(troupe, "n1", "k0", null);
+    }
+
+    @Test
+    void aDamagedOwnCellIsFoundAndCountsAsALostDisk() {
+        change(troupe, "n1", "k", "v");
+        troupe.shard("n2").drain();
+        troupe.pass(20);
+        PartitionId partition = troupe.membership().ring().partitioner().of(key("k"));
+        assertThat(troupe.disk("n2").corrupt(Table.CELLS, CellRows.ownKey(partition))).isTrue();
+
+        sweep(troupe, List.of("n2"));
+
+        assertThat(troupe.membership().epoch()).isEqualTo(new Epoch(2));
+        troupe.crash("n1");
+        assertThat(read(troupe, "n2", "k")).isEqualTo("v");
     }
 }
