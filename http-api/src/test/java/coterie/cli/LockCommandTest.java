@@ -245,7 +245,7 @@ class LockCommandTest {
     }
 
     @Test
-    void theCommandIsHiddenWhileNoNodeHasStrongKeys() {
-        assertThat(Ended.of("--help").out()).contains("import").doesNotContain("lock ");
+    void theHelpNamesTheCommand() {
+        assertThat(Ended.of("--help").out()).contains("  lock ");
     }
 }

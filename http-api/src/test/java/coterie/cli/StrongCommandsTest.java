@@ -146,14 +146,8 @@ class StrongCommandsTest {
     }
 
     @Test
-    void theOptionsAreHiddenWhileNoNodeHasStrongKeys() {
-        for (String command : List.of("get", "put", "delete", "keys", "export", "import")) {
-            assertThat(Ended.of(command, "--help").out())
-                    .contains("--url")
-                    .doesNotContain("strong", "--if-");
-        }
-        assertThat(run("get", "b", "k", "--stron").err())
-                .contains("unknown option '--stron'")
-                .doesNotContain("--strong");
+    void theHelpNamesTheOptions() {
+        assertThat(Ended.of("put", "--help").out())
+                .contains("--strong", "--if-version", "--if-absent");
     }
 }
