@@ -28,6 +28,9 @@ record KeyCell(long storedMillis, Register register) {
     /** For so long a write that is sent again under its request id finds its receipt. */
     static final long RECEIPT_MILLIS = 10 * 60_000L;
 
+    /** For so long a tombstone or a promise stays, since its round may still be under way. */
+    private static final long ROUND_MILLIS = 1_000;
+
     /** About what a cell takes beside its value. */
     static final int OVERHEAD_BYTES = 256;
 
@@ -62,10 +65,7 @@ record KeyCell(long storedMillis, Register register) {
     /** Whether it has been left alone for so long that no request will miss it. */
     boolean isOld(ShardContext shard) {
         long leastMillis =
-                register.state().receipts().equals(Receipts.NONE)
-                        ? Math.min(
-                                RECEIPT_MILLIS, shard.settings().repair().tombstoneMinAgeMillis())
-                        : RECEIPT_MILLIS;
+                register.state().receipts().equals(Receipts.NONE) ? ROUND_MILLIS : RECEIPT_MILLIS;
         return shard.environment().wallMillis() - storedMillis >= leastMillis;
     }
 

@@ -92,7 +92,7 @@ final class Director {
         propose(name, new Command.SetDisk(new NodeId(name), id));
     }
 
-    private void propose(String through, Command command) {
+    void propose(String through, Command command) {
         NodeProcess process = machine(through).process();
         if (process != null) {
             process.node().propose(command, 5_000 * Scenario.MILLIS, decisions::add);

@@ -2,6 +2,7 @@ package coterie.replication.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.replication.agreed.Command;
 import coterie.replication.cluster.Decision;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
@@ -14,6 +15,7 @@ import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -114,20 +116,23 @@ class RingChangeTest {
         play(
                 director -> {
                     Set<Step> begun = EnumSet.noneOf(Step.class);
-                    List.of("n1", "n2", "n3", "n4").forEach(name -> director.tellDisk(name, 0));
+                    // With three copies a dead member and a lost disk would be too much.
+                    director.propose("n1", new Command.SetStrongCopies(5));
+                    director.after(1_000, director.cluster()::beginStrongKeys);
+                    new StrongClients(director.cluster(), new SplittableRandom(1)).start();
                     director.atEachEpoch(now -> {
                         Undertaking change = now.undertaking();
                         if (change != null && begun.add(change.step())) {
                             director.tellDisk("n3", begun.size());
                         }
                     });
-                    change(director, what);
+                    director.after(3_000, () -> change(director, what));
                 },
                 result -> {
                     hasMade(what).accept(result);
                     assertThat(result.membership().epoch())
-                            .as("three of the change, and two of disks")
-                            .isEqualTo(new Epoch(6));
+                            .as("three of the change, two of other disks, two of its own again")
+                            .isEqualTo(new Epoch(8));
                 });
     }
 

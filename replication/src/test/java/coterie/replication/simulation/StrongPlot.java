@@ -53,6 +53,13 @@ final class StrongPlot {
             watch();
         } else if (cluster.scenario().seed() % 3 == 0 && random.nextInt(4) == 0) {
             damage();
+        } else if (!cluster.servers().isEmpty() && random.nextInt(3) == 0) {
+            // Sweeps are to meet requests and trouble, and would mostly come after both.
+            cluster.servers()
+                    .get(random.nextInt(cluster.servers().size()))
+                    .node()
+                    .repair()
+                    .startRound(_ -> {});
         }
     }
 
