@@ -22,8 +22,6 @@ import coterie.replication.cluster.Decision;
 import coterie.replication.cluster.DiskRegistry;
 import coterie.replication.message.Message;
 import coterie.replication.message.NodeMessage;
-import coterie.replication.message.RegisterRequest;
-import coterie.replication.message.RepairRequest;
 import coterie.replication.message.Reply;
 import coterie.replication.message.Request;
 import coterie.replication.message.TransferStatus;
@@ -226,7 +224,7 @@ public final class Node
     public void received(NodeId from, Message message) {
         switch (message) {
             case Request<?> request -> {
-                Shard shard = shardOf(request);
+                Shard shard = shardOf(Shard.partitionOf(request, partitioner));
                 shard.post(() -> shard.take(from, request));
             }
             case NodeMessage ofAll -> roles.received(from, ofAll);
@@ -238,19 +236,6 @@ public final class Node
                 }
             }
         }
-    }
-
-    private Shard shardOf(Request<?> request) {
-        return switch (request) {
-            case Request.Read read -> shardOf(read.key());
-            case Request.Replicate replicate -> shardOf(replicate.key());
-            case Request.Deliver deliver -> shardOf(deliver.key());
-            case Request.ForwardWrite write -> shardOf(write.key());
-            case Request.ListKeys list -> shardOf(list.partition());
-            case Request.Probe probe -> shardOf(probe.partition());
-            case RegisterRequest<?> register -> shardOf(register.partition(partitioner));
-            case RepairRequest<?> repair -> shardOf(repair.partition());
-        };
     }
 
     private Shard shardOf(Key key) {

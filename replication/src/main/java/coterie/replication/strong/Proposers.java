@@ -76,8 +76,9 @@ final class Proposers implements KeyProposer.Owner {
 
     private KeyProposer resumed(Key key) {
         KeyProposer proposer = new KeyProposer(shard, replica, ballots, key, this);
-        byte[] chosen = suspended.asMap().remove(key);
+        byte[] chosen = suspended.getIfPresent(key);
         if (chosen != null) {
+            suspended.invalidate(key); // its ballot may be used once
             try {
                 Input in = new Input(chosen);
                 proposer.resume(
