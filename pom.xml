@@ -355,6 +355,9 @@
                         <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
                         <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
                         <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
+                        <!-- Each javac ends before its optimizing compiler has paid for itself. -->
+                        <arg>-J-XX:TieredStopAtLevel=1</arg>
+                        <arg>-J-XX:+UseSerialGC</arg>
                         <!-- Guava inside Error Prone; the warning would otherwise count under -Werror. -->
                         <arg>-J--sun-misc-unsafe-memory-access=allow</arg>
                     </compilerArgs>
