@@ -19,6 +19,7 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongStatus;
 import coterie.replication.message.RegisterRequest;
+import coterie.replication.register.Register;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.PartitionId;
@@ -258,19 +259,18 @@ class StrongRepairTest {
         assertThat(troupe.node("n1").strongStatus().waitingKeys()).isZero();
     }
 
+    /** Or each write to a neighbour would raise it above the ballot of the next repair. */
     @Test
-    void aDamagedRegisterIsRepairedWhileItsNeighboursAreWritten() {
-        String node = primaries(troupe, "k").getFirst();
+    void aDamagedRegisterStoresItsPromiseAtItsFirstRefusal() {
+        String node = primaries(troupe, "k").getLast();
         change(troupe, node, "k", "v");
         troupe.damage(node, key("k"));
 
-        troupe.node(node).repair().startRound(_ -> {});
-        for (int turn = 0; turn < 100; turn++) {
-            IntStream.range(0, 12).forEach(i -> send(troupe, node, "other" + i, write("w", null)));
-            troupe.pass(10);
-        }
+        change(troupe, node, "k", "w");
 
-        assertThat(values(node)).contains("v");
+        assertThat(KeyCell.of(cells(troupe, node).getFirst().cell()))
+                .isNotNull()
+                .matches(cell -> cell.register().knowledge() == Register.Knowledge.DAMAGED);
     }
 
     @Test

@@ -25,7 +25,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +46,10 @@ public final class SimulatedDisk {
     private final Map<Table, NavigableMap<byte[], byte[]>> tables = empty();
     private final Map<Table, NavigableMap<byte[], byte[]>> durable = empty();
     private final NavigableMap<byte[], byte[]> undamaged = new TreeMap<>(Arrays::compareUnsigned);
+
+    /** Cells last logged with the bytes they had, which do not show whether the log has drained. */
+    private final Set<byte[]> rewritten = new TreeSet<>(Arrays::compareUnsigned);
+
     private final SimulatedSpace space = new SimulatedSpace();
     private final SimulatedLog log = new SimulatedLog(space, this::logged);
     private final Deque<Before> undo = new ArrayDeque<>();
@@ -68,6 +74,7 @@ public final class SimulatedDisk {
         tables.forEach((table, rows) -> copy.table(table).putAll(rows));
         durable.forEach((table, rows) -> copy.durable(table).putAll(rows));
         copy.undamaged.putAll(undamaged);
+        copy.rewritten.addAll(rewritten);
         log.copyTo(copy.log);
         copy.undo.addAll(undo);
         copy.undoable = undoable;
@@ -182,7 +189,8 @@ public final class SimulatedDisk {
     }
 
     private boolean isReadFromTable(Table table, byte[] key) {
-        return Arrays.equals(durable(table).get(key), table(table).get(key));
+        return Arrays.equals(durable(table).get(key), table(table).get(key))
+                && !(table == Table.CELLS && rewritten.contains(key));
     }
 
     /** Loses a record, as if it had never been. Returns whether there was one in the tables. */
@@ -317,6 +325,10 @@ public final class SimulatedDisk {
     private void put(Table table, byte[] key, byte @Nullable [] row) {
         if (table == Table.RECORDS) {
             undamaged.remove(key);
+        } else if (table == Table.CELLS && Arrays.equals(durable(table).get(key), row)) {
+            rewritten.add(key);
+        } else if (table == Table.CELLS) {
+            rewritten.remove(key);
         }
         if (row == null) {
             durable(table).remove(key);
