@@ -85,7 +85,7 @@ final class Sweep {
 
     private void scanned(CellScan.@Nullable Page page) {
         if (state.epoch() != shard.epoch().value()) {
-            listener.accept(new Result(false, unrepaired));
+            listener.accept(result());
             return;
         }
         if (page == null) {
@@ -210,11 +210,17 @@ final class Sweep {
         return true;
     }
 
+    /** What it found in an epoch that has ended says nothing of the present one. */
+    private Result result() {
+        return state.epoch() == shard.epoch().value()
+                ? new Result(isClean && unrepaired == 0, unrepaired)
+                : new Result(false, 0);
+    }
+
     /** Goes on once all that a page has started is over. */
     private void done() {
         if (--tasks == 0) {
-            Runnable end =
-                    () -> listener.accept(new Result(isClean && unrepaired == 0, unrepaired));
+            Runnable end = () -> listener.accept(result());
             shard.environment().after(shard.budget().spend(0), position == null ? end : this::step);
         }
     }

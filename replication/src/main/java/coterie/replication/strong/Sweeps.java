@@ -57,6 +57,10 @@ final class Sweeps {
 
     /** An accepted loss covers the damage that the next sweep finds, and none that comes later. */
     void ringChanged() {
+        // No sweep runs while the ring changes, so an old count would look like a lasting loss.
+        unrepaired.clear();
+        failures.clear();
+        unrepairedKeys = 0;
         toSalvage.clear();
         if (StrongKeySpace.isLossAccepted(shard)) {
             toSalvage.addAll(all);

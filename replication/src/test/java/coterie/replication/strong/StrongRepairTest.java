@@ -305,4 +305,17 @@ class StrongRepairTest {
         troupe.crash("n1");
         assertThat(read(troupe, "n2", "k")).isEqualTo("v");
     }
+
+    @Test
+    void noKeyCountsAsUnrepairedByASweepOfAnEarlierEpoch() {
+        change(troupe, "n1", "k", "v");
+        troupe.damage("n2", key("k"));
+        troupe.crash("n3");
+        sweep(troupe, List.of("n2"));
+        assertThat(troupe.node("n2").strongStatus().unrepairedKeys()).isOne();
+
+        troupe.join("n4");
+
+        assertThat(troupe.node("n2").strongStatus().unrepairedKeys()).isZero();
+    }
 }
