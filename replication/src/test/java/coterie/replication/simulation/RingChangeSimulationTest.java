@@ -16,13 +16,14 @@ class RingChangeSimulationTest {
 
     /**
      * Seeds that found faults once: a hint of few copies brought to a node that had come to stand
-     * further back; a leaver that, told to stay, had forgotten whom its hints were for; and a
-     * fallback that had become a primary and was named as a fallback all the same.
+     * further back; a leaver that, told to stay, had forgotten whom its hints were for; a fallback
+     * that had become a primary and was named as a fallback all the same; and an epoch that only a
+     * crash had brought to a disk.
      */
     private static final List<Long> ONCE_BROKEN =
             List.of(
-                    12L, 131L, 232L, 383L, 415L, 589L, 833L, 1129L, 1133L, 1241L, 1317L, 1404L,
-                    1615L, 1951L);
+                    12L, 131L, 232L, 383L, 415L, 589L, 691L, 833L, 1129L, 1133L, 1241L, 1317L,
+                    1404L, 1615L, 1951L);
 
     @Test
     void keepsEveryRuleThroughChangesOfTheRingAndDoesTheSameEachTime() {

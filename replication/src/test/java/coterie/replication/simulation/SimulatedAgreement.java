@@ -39,10 +39,13 @@ final class SimulatedAgreement implements AgreementListener {
             Environment environment) {
         this.cluster = cluster;
         this.process = process;
+        // A crash may have left a save on the disk that was never reported as durable.
+        DurableState found = read(disk.found());
+        cluster.chronicle().saved(process.self(), found);
         this.agreement =
                 new Agreement(
                         process.self(),
-                        read(disk.found()),
+                        found,
                         (state, durable) -> save(store, state, durable),
                         environment,
                         this);
