@@ -1,11 +1,14 @@
 package coterie.cli;
 
 import coterie.replication.vertx.ElapsedTime;
+import java.io.IOException;
 import java.util.LinkedHashSet;
 import java.util.Set;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
+import picocli.CommandLine.ExitCode;
 
 /** A command that runs only as long as a lock is held. */
 final class GuardedCommand {
@@ -16,30 +19,40 @@ final class GuardedCommand {
     private final Process process;
     private final HeldLock lock;
     private final Set<ProcessHandle> terminated = new LinkedHashSet<>();
-    private final CountDownLatch ended = new CountDownLatch(1);
+    private final AtomicBoolean isToEnd;
     private volatile String trouble = "no renewal has succeeded in time";
-    private volatile boolean isToEnd;
 
-    GuardedCommand(Process process, HeldLock lock) {
+    private GuardedCommand(Process process, HeldLock lock, AtomicBoolean isToEnd) {
+        this.isToEnd = isToEnd;
         this.process = process;
         this.lock = lock;
     }
 
     /**
-     * Renews the lock until the command has ended, ends it where that fails, and gives the lock
-     * back. A signal that ends this process ends the command first.
+     * Starts the command, renews the lock until the command has ended, ends it where that fails,
+     * and gives the lock back. A signal that ends this process ends the command first.
      *
      * @return the command's exit status
+     * @throws IOException where the command cannot be started
      */
-    int await() throws InterruptedException {
-        Thread ending = new Thread(this::endWithProcess, "stop");
+    static int run(ProcessBuilder command, HeldLock lock) throws IOException, InterruptedException {
+        AtomicBoolean isToEnd = new AtomicBoolean();
+        CompletableFuture<Integer> ended = new CompletableFuture<>();
+        Thread ending = new Thread(() -> endWithCommand(isToEnd, ended), "stop");
+        // The hook comes first, or an early signal would leave the command running unguarded.
         Runtime.getRuntime().addShutdownHook(ending);
+        int status = ExitCode.USAGE;
         try {
-            watch();
-            return process.waitFor();
+            Process process = command.start();
+            new GuardedCommand(process, lock, isToEnd).watch();
+            status = process.waitFor();
+            return status;
         } finally {
-            release();
-            ended.countDown();
+            try {
+                release(lock);
+            } finally {
+                ended.complete(status);
+            }
             try {
                 Runtime.getRuntime().removeShutdownHook(ending);
             } catch (IllegalStateException e) {
@@ -48,14 +61,9 @@ final class GuardedCommand {
         }
     }
 
-    private void endWithProcess() {
-        isToEnd = true;
-        try {
-            ended.await();
-            Runtime.getRuntime().halt(process.exitValue());
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+    private static void endWithCommand(AtomicBoolean isToEnd, CompletableFuture<Integer> status) {
+        isToEnd.set(true);
+        Runtime.getRuntime().halt(status.join());
     }
 
     private void watch() throws InterruptedException {
@@ -68,7 +76,7 @@ final class GuardedCommand {
                 kill();
                 return;
             }
-            if (duty == LockDuty.TERMINATE || isToEnd) {
+            if (duty == LockDuty.TERMINATE || isToEnd.get()) {
                 terminate(duty == LockDuty.TERMINATE);
             }
             // A renewal that gets no answer does not keep the next from being tried.
@@ -117,7 +125,7 @@ final class GuardedCommand {
         return Stream.concat(Stream.of(process.toHandle()), process.descendants());
     }
 
-    private void release() {
+    private static void release(HeldLock lock) {
         LockDuty duty = lock.duty();
         if (duty == LockDuty.TERMINATE || duty == LockDuty.KILL) {
             return; // it is lost, or the node is silent and would keep this process waiting

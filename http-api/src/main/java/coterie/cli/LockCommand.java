@@ -77,14 +77,11 @@ final class LockCommand implements Subcommand {
                         time("--wait", patience));
         ProcessBuilder builder = new ProcessBuilder(guarded).inheritIO();
         builder.environment().put("COTERIE_FENCE", name + "=" + lock.token());
-        Process process;
         try {
-            process = builder.start();
+            return GuardedCommand.run(builder, lock);
         } catch (IOException e) {
-            lock.release();
             throw wrong(String.valueOf(e.getMessage()), e);
         }
-        return new GuardedCommand(process, lock).await();
     }
 
     private Duration time(String option, String text) {

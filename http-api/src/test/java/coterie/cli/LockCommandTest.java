@@ -179,8 +179,8 @@ class LockCommandTest {
 
     @Test
     void aSignalEndsTheCommandFirstAndItsStatusStays() throws Exception {
-        String line =
-                "trap 'echo ended >> \"$0\"; exit 9' TERM; sleep 600 & echo runs > \"$0\"; wait";
+        // The command sends the signal as its first act, which is the earliest that one can come.
+        String line = "trap 'echo ended > \"$0\"; exit 9' TERM; sleep 20 & kill $PPID; wait";
         Process process =
                 new ProcessBuilder(
                                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -202,19 +202,14 @@ class LockCommandTest {
                         .redirectErrorStream(true)
                         .start();
         try {
-            keys.awaitRequests(2);
-            while (!Files.exists(file()) || Files.size(file()) == 0) {
-                assertThat(process.isAlive()).isTrue();
-                Thread.onSpinWait();
-            }
-            process.toHandle().destroy(); // the process itself would lose its output
+
             assertThat(new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
                     .isEmpty();
             assertThat(process.waitFor()).isEqualTo(9);
         } finally {
             process.destroyForcibly();
         }
-        assertThat(Files.readString(file())).isEqualTo("runs\nended\n");
+        assertThat(Files.readString(file())).isEqualTo("ended\n");
         assertThat(request("POST", PATH, "{\"owner\":\"next\"}").status()).isEqualTo(200);
     }
 
