@@ -61,7 +61,7 @@ final class ClientRequest {
     }
 
     /** The time runs from when the node takes the request, which it cannot while it stalls. */
-    private boolean isLate() {
+    boolean isLate() {
         long taken = Math.max(sinceNanos, process.stalledUntilNanos());
         long timeLeft = process.machine().clock().realNanos(timeoutNanos);
         return cluster.schedule().now() > taken + timeLeft + GRACE_NANOS;

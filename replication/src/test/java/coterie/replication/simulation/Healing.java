@@ -144,7 +144,12 @@ final class Healing {
         } else {
             for (NodeProcess process : cluster.processes()) {
                 for (ClientRequest request : process.unanswered()) {
-                    cluster.findings().broken(Rule.ANSWERED_ONCE, request + " was never answered");
+                    // A plot may have requests under way whose time is not up.
+                    cluster.findings()
+                            .require(
+                                    !request.isLate(),
+                                    Rule.ANSWERED_ONCE,
+                                    request + " was never answered");
                 }
             }
             done = true;
