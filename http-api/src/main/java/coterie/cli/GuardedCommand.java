@@ -8,7 +8,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
-import picocli.CommandLine.ExitCode;
 
 /** A command that runs only as long as a lock is held. */
 final class GuardedCommand {
@@ -41,7 +40,7 @@ final class GuardedCommand {
         Thread ending = new Thread(() -> endWithCommand(isToEnd, ended), "stop");
         // The hook comes first, or an early signal would leave the command running unguarded.
         Runtime.getRuntime().addShutdownHook(ending);
-        int status = ExitCode.USAGE;
+        int status = ExitStatus.USAGE.code();
         try {
             Process process = command.start();
             new GuardedCommand(process, lock, isToEnd).watch();

@@ -1,5 +1,6 @@
 package coterie.cli;
 
+import coterie.http.EmbeddedValue;
 import coterie.http.PercentText;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
@@ -219,7 +220,7 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
 
         private byte[] bytesOf(String key) {
             try {
-                return ObjectLine.encoded(key, StandardCharsets.UTF_8);
+                return EmbeddedValue.encoded(key, StandardCharsets.UTF_8);
             } catch (CharacterCodingException e) {
                 throw bad("has half a character in its key", e);
             }

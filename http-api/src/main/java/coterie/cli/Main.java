@@ -110,6 +110,7 @@ public final class Main implements Runnable {
                         new KeysCommand(),
                         new ExportCommand(),
                         new ImportCommand(),
+                        new TransactionCommand(),
                         new LockCommand(),
                         new StatusCommand(),
                         new RingCommand(),

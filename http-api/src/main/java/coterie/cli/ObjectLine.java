@@ -5,14 +5,10 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.json.JsonWriteFeature;
-import coterie.http.MediaType;
+import coterie.http.EmbeddedValue;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -185,12 +181,12 @@ final class ObjectLine {
                 case "deleted" -> deleted = value == JsonToken.VALUE_TRUE;
                 case "text" -> text = parser.getText();
                 case "base64" -> bytes = parser.getBinaryValue();
-                case "json" -> bytes = json(parser, document, exact);
+                case "json" -> bytes = EmbeddedValue.json(parser, document, exact);
                 default -> parser.skipChildren();
             }
         }
         if (text != null) {
-            bytes = encoded(text, contentType);
+            bytes = EmbeddedValue.encoded(text, contentType);
         }
         if (bytes == null && !deleted) {
             throw new IOException("a sibling has none of json, text, base64 and deleted");
@@ -247,59 +243,5 @@ final class ObjectLine {
             }
         }
         return Arrays.copyOf(compact, length);
-    }
-
-    /**
-     * The text's bytes in the charset that its type names.
-     *
-     * @throws IOException where it cannot be written in that, so that no character becomes another
-     */
-    private static byte[] encoded(String text, String contentType) throws IOException {
-        Charset charset = MediaType.of(contentType).charset();
-        if (charset == null || !charset.canEncode()) {
-            throw new IOException("the charset of '" + contentType + "' cannot be written here");
-        }
-        try {
-            return encoded(text, charset);
-        } catch (CharacterCodingException e) {
-            throw new IOException("its text has characters that '" + contentType + "' has not", e);
-        }
-    }
-
-    /**
-     * The text's bytes.
-     *
-     * @throws CharacterCodingException where the charset lacks a character of it
-     */
-    static byte[] encoded(String text, Charset charset) throws CharacterCodingException {
-        ByteBuffer buffer = charset.newEncoder().encode(CharBuffer.wrap(text));
-        byte[] bytes = new byte[buffer.remaining()];
-        buffer.get(bytes);
-        return bytes;
-    }
-
-    /**
-     * The value's own bytes; if exact, all that stands between the colon and what follows the
-     * value.
-     */
-    private static byte[] json(JsonParser parser, byte[] document, boolean exact)
-            throws IOException {
-        int from = (int) parser.currentTokenLocation().getByteOffset();
-        parser.skipChildren();
-        // A text is read lazily, and ends where the parser stands only once it has been.
-        parser.finishToken();
-        int to = (int) parser.currentLocation().getByteOffset();
-        if (!exact) {
-            return Arrays.copyOfRange(document, from, to);
-        }
-        int start = from;
-        while (document[start - 1] != ':') {
-            start--;
-        }
-        int end = to;
-        while (end < document.length && document[end] != '}' && document[end] != ',') {
-            end++;
-        }
-        return Arrays.copyOfRange(document, start, end);
     }
 }

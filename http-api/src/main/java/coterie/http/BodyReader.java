@@ -5,6 +5,7 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
 import java.util.Arrays;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +50,26 @@ final class BodyReader {
      * @param whole takes it, and may throw {@link RequestRefused}
      */
     static void read(Exchange exchange, int limitBytes, BodyBudget budget, Consumer<byte[]> whole) {
+        hold(
+                exchange,
+                limitBytes,
+                budget,
+                (body, reader) -> {
+                    reader.release();
+                    whole.accept(body);
+                });
+    }
+
+    /**
+     * Collects a body that counts against the budget until it is released.
+     *
+     * @param whole takes it with its reader; where it throws, the body is released
+     */
+    static void hold(
+            Exchange exchange,
+            int limitBytes,
+            BodyBudget budget,
+            BiConsumer<byte[], BodyReader> whole) {
         // The consumer needs the reader itself, to give the body's bytes back to the budget.
         BodyReader[] reader = new BodyReader[1];
         reader[0] =
@@ -57,8 +78,12 @@ final class BodyReader {
                         limitBytes,
                         budget,
                         body -> {
-                            reader[0].release();
-                            exchange.attempt(() -> whole.accept(body));
+                            try {
+                                whole.accept(body, reader[0]);
+                            } catch (RuntimeException | Error e) {
+                                reader[0].release();
+                                throw e;
+                            }
                         });
         reader[0].start();
     }

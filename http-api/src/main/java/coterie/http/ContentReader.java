@@ -7,8 +7,8 @@ import java.util.function.BiConsumer;
 /** Takes in the values that requests bring. */
 final class ContentReader {
 
-    private static final String DEFAULT_CONTENT_TYPE = "application/octet-stream";
-    private static final int MAX_CONTENT_TYPE_LENGTH = 255;
+    static final String DEFAULT_CONTENT_TYPE = "application/octet-stream";
+    static final int MAX_CONTENT_TYPE_LENGTH = 255;
 
     private final int maxValueBytes;
     private final BodyBudget budget;
@@ -26,15 +26,11 @@ final class ContentReader {
      */
     void read(Exchange exchange, BiConsumer<Content, BodyReader> whole) {
         String contentType = contentType(exchange);
-        // The consumer below needs the reader itself, to give the body's bytes back to the budget.
-        BodyReader[] reader = new BodyReader[1];
-        reader[0] =
-                new BodyReader(
-                        exchange,
-                        maxValueBytes,
-                        budget,
-                        body -> whole.accept(new Content(contentType, body), reader[0]));
-        reader[0].start();
+        BodyReader.hold(
+                exchange,
+                maxValueBytes,
+                budget,
+                (body, reader) -> whole.accept(new Content(contentType, body), reader));
     }
 
     private static String contentType(Exchange exchange) {

@@ -2,6 +2,7 @@ package coterie.http;
 
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
+import coterie.ring.Key;
 import coterie.storage.Change;
 import java.util.LinkedHashMap;
 import java.util.Locale;
@@ -37,9 +38,19 @@ final class Failures {
                                     + " has renewed it: strict requests are refused until one does; sloppy"
                                     + " ones go on"
                                     + (isWrite ? "; nothing was written" : ""));
+            case Failure.Contended held -> contended(held.key(), isWrite);
             case Failure.UnknownMember unknown ->
                     Problem.notFound("there is no member '" + unknown.node() + "' in this cluster");
         };
+    }
+
+    private static Problem contended(Key key, boolean isWrite) {
+        Problem problem =
+                Problem.of(
+                                ProblemCode.CONTENDED,
+                                "the time was up at '" + key + "', which other transactions held")
+                        .about(key);
+        return isWrite ? problem.with("outcome", "unknown") : problem;
     }
 
     static Problem overloaded() {

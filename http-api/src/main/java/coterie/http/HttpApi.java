@@ -6,6 +6,7 @@ import coterie.replication.api.StrongKeys;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.cluster.ClusterChanges;
 import coterie.replication.cluster.ClusterView;
+import coterie.replication.lock.GivenTokens;
 import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
@@ -67,6 +68,7 @@ public final class HttpApi {
     private final RequestMeter meter;
     private final KeyRoutes keys;
     private final ListRoute list;
+    private final TransactionRoutes transactions;
     private final BucketRoutes bucketRoutes;
     private final ClusterRoutes clusterRoutes;
     private final MemberRoutes memberRoutes;
@@ -112,11 +114,17 @@ public final class HttpApi {
         ContentReader contents = new ContentReader(parts.maxValueBytes(), budget);
         this.keys = new KeyRoutes(parts.store(), parts.cluster(), meter, admission, contents);
         this.list = new ListRoute(parts.store(), parts.cluster());
-        ContentReader strongContents =
-                new ContentReader(
-                        Math.min(parts.maxValueBytes(), StrongRequest.MAX_VALUE_BYTES), budget);
+        int strongBytes = Math.min(parts.maxValueBytes(), StrongRequest.MAX_VALUE_BYTES);
+        StrongAdmission fenced = new StrongAdmission(admission, new GivenTokens(parts.strong()));
         StrongRoutes strong =
-                new StrongRoutes(parts.strong(), list, meter, admission, strongContents);
+                new StrongRoutes(
+                        parts.strong(),
+                        list,
+                        meter,
+                        fenced,
+                        new ContentReader(strongBytes, budget));
+        this.transactions =
+                new TransactionRoutes(parts.strong(), meter, fenced, budget, strongBytes);
         ChangeProgress progress = new ChangeProgress(parts.cluster(), System::nanoTime);
         progress.show(parts.registry());
         this.clusterRoutes =
@@ -236,15 +244,9 @@ public final class HttpApi {
         routes.at(
                 "/openapi.json",
                 Served.reads(bare(exchange -> exchange.end(200, OPENAPI_TYPE, openApi))));
-        planned(routes);
+        routes.at("/", Served.later(HttpMethod.GET, HttpMethod.HEAD));
         locks(routes, locks);
         return routes.router();
-    }
-
-    private static void planned(Routes routes) {
-        routes.at("/", Served.later(HttpMethod.GET, HttpMethod.HEAD));
-        routes.at("/v1/transactions/{id}", Served.later(HttpMethod.PUT));
-        routes.at("/v1/snapshot", Served.later(HttpMethod.POST));
     }
 
     private void locks(Routes routes, LockRoutes locks) {
@@ -262,6 +264,10 @@ public final class HttpApi {
                 Served.on(HttpMethod.PUT, whileOpen(strong::put)),
                 Served.on(HttpMethod.DELETE, whileOpen(strong::delete)));
         routes.at("/v1/strong/{bucket}", Served.reads(whileOpen(strong::list)));
+        routes.at(
+                "/v1/transactions/{id}",
+                Served.on(HttpMethod.PUT, whileOpen(transactions::transact)));
+        routes.at("/v1/snapshot", Served.on(HttpMethod.POST, whileOpen(transactions::snapshot)));
     }
 
     /** What is served, each route by the name of its path. */

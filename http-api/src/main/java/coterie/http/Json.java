@@ -55,14 +55,19 @@ final class Json {
         try {
             read = OBJECTS.readTree(bytes);
         } catch (IOException e) {
-            String why = e instanceof JsonProcessingException json ? json.getOriginalMessage() : "";
-            throw RequestRefused.badRequest(
-                    "the body is not JSON: " + SOURCE.matcher(why).replaceAll("$1"));
+            throw notJson(e);
         }
         if (!read.isObject()) {
             throw RequestRefused.badRequest("the body must be a JSON object");
         }
         return read;
+    }
+
+    /** Why a body is refused that the parser could not read. */
+    static RequestRefused notJson(IOException e) {
+        String why = e instanceof JsonProcessingException json ? json.getOriginalMessage() : "";
+        return RequestRefused.badRequest(
+                "the body is not JSON: " + SOURCE.matcher(why).replaceAll("$1"));
     }
 
     /**

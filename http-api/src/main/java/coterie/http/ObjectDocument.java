@@ -1,6 +1,7 @@
 package coterie.http;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import coterie.replication.api.StrongOutcome;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
 import coterie.storage.version.Sibling;
@@ -18,7 +19,9 @@ import java.time.Instant;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,6 +72,29 @@ public final class ObjectDocument {
             json.writeStringField("contentType", content.contentType());
             writeValue(content, json);
             json.writeEndObject();
+            json.writeEndArray();
+            json.writeEndObject();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return bytes.toByteArray();
+    }
+
+    /** A snapshot: the keys in this order, each with its version and value if it has one. */
+    static byte[] toJson(List<Key> keys, Map<Key, StrongOutcome.Found> values) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (JsonGenerator json = Json.FACTORY.createGenerator(bytes)) {
+            json.writeStartObject();
+            json.writeArrayFieldStart("keys");
+            for (Key key : keys) {
+                begin(key, json);
+                if (values.get(key) instanceof StrongOutcome.Found found) {
+                    json.writeStringField("version", found.version().toString());
+                    json.writeStringField("contentType", found.content().contentType());
+                    writeValue(found.content(), json);
+                }
+                json.writeEndObject();
+            }
             json.writeEndArray();
             json.writeEndObject();
         } catch (IOException e) {

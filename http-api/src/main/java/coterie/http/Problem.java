@@ -1,5 +1,6 @@
 package coterie.http;
 
+import coterie.ring.Key;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -55,6 +56,16 @@ public record Problem(
         Map<String, @Nullable Object> more = new LinkedHashMap<>(members);
         more.put(member, value);
         return new Problem(code, detail, more, headers);
+    }
+
+    /** With the members that name a key. */
+    Problem about(Key key) {
+        return with("bucket", key.bucket()).with("key", PercentText.encode(key.bytes()));
+    }
+
+    /** With a further clause at the end of its detail. */
+    Problem advising(String advice) {
+        return new Problem(code, detail + "; " + advice, members, headers);
     }
 
     Problem withHeader(String name, String value) {

@@ -8,7 +8,7 @@ public enum ProblemCode {
     METHOD_NOT_ALLOWED(405, "method-not-allowed", "The method does not apply here"),
     CONFLICT(409, "conflict", "The change conflicts with what is agreed"),
     TOO_MANY_SIBLINGS(409, "too-many-siblings", "The key has too many siblings"),
-    ID_IN_USE(409, "id-in-use", "Another write has had the request id"),
+    ID_IN_USE(409, "id-in-use", "Another request has had the id"),
     LOCKED(409, "locked", "Another holds the lock"),
     LOST(409, "lost", "The lock is held no more"),
     PRECONDITION_FAILED(412, "precondition-failed", "The condition does not hold"),
@@ -21,6 +21,7 @@ public enum ProblemCode {
     INTERNAL(500, "internal", "The node failed"),
     NOT_IMPLEMENTED(501, "not-implemented", "Not implemented yet"),
     QUORUM_NOT_MET(503, "quorum-not-met", "Too few replicas answered"),
+    CONTENDED(503, "contended", "Transactions held the key until the time was up"),
     NOT_READY(503, "not-ready", "The node does not serve now"),
     INSUFFICIENT_STORAGE(507, "insufficient-storage", "Disk or map is full");
 

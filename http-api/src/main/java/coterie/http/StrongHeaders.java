@@ -60,6 +60,22 @@ final class StrongHeaders {
     }
 
     /**
+     * Checks the headers of a request whose body names the keys.
+     *
+     * @throws RequestRefused naming one that would be without effect there
+     */
+    static void refuseThoseOfOneKey(MultiMap headers) {
+        refuseOthers(headers);
+        for (String name : List.of(IF_MATCH, IF_NONE_MATCH, REQUEST_ID)) {
+            if (headers.contains(name)) {
+                throw RequestRefused.badRequest(
+                        name
+                                + " belongs to a request to one key; a transaction has its conditions in the body and its id in the path");
+            }
+        }
+    }
+
+    /**
      * The id under which a write takes effect once, or null.
      *
      * @throws RequestRefused where it is none
@@ -163,7 +179,8 @@ final class StrongHeaders {
     static void refuseFence(MultiMap headers) {
         if (headers.contains(FENCE)) {
             throw RequestRefused.badRequest(
-                    FENCE + " goes with a read or a change of one key, not with a listing");
+                    FENCE
+                            + " goes with a request to one key or a transaction, not with a listing or a snapshot");
         }
     }
 
@@ -175,7 +192,10 @@ final class StrongHeaders {
     static Problem fenced(MultiMap headers, Key key, Fence by) {
         String fence = FENCE + " is " + headers.get(FENCE) + ", but '" + key + "' ";
         Fence own = fence(headers);
-        return own != null && own.lock().equals(by.lock())
+        if (own == null || (own.lock().equals(by.lock()) && own.token() >= by.token())) {
+            fence = "this id was first sent with another " + FENCE + ", and '" + key + "' ";
+        }
+        return own == null || own.lock().equals(by.lock())
                 ? Problem.of(ProblemCode.FENCED, fence + "has met the token " + by.token())
                         .with("token", by.token())
                 : Problem.of(
@@ -196,7 +216,12 @@ final class StrongHeaders {
      */
     static Problem failedCondition(MultiMap headers, Key key, @Nullable Version present) {
         String match = headers.get(IF_MATCH);
-        String condition = match == null ? "If-None-Match is *" : "If-Match is " + match;
+        return failedCondition(
+                match == null ? "If-None-Match is *" : "If-Match is " + match, key, present);
+    }
+
+    /** The same, with the condition in words. */
+    static Problem failedCondition(String condition, Key key, @Nullable Version present) {
         if (present == null) {
             return Problem.of(
                     ProblemCode.PRECONDITION_FAILED,

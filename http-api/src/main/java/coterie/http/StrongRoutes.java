@@ -4,7 +4,6 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
-import coterie.replication.lock.GivenTokens;
 import coterie.replication.register.Condition;
 import coterie.replication.register.Fence;
 import coterie.replication.register.Version;
@@ -13,27 +12,26 @@ import coterie.storage.version.Content;
 import io.vertx.core.http.HttpHeaders;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /v1/strong/{bucket}} and the keys below it, each with one linearizable value. */
 final class StrongRoutes {
 
     private final StrongKeys keys;
-    private final GivenTokens tokens;
+
     private final ListRoute list;
     private final RequestMeter meter;
-    private final AdmissionControl admission;
+    private final StrongAdmission admission;
     private final ContentReader contents;
 
     StrongRoutes(
             StrongKeys keys,
             ListRoute list,
             RequestMeter meter,
-            AdmissionControl admission,
+            StrongAdmission admission,
             ContentReader contents) {
         this.keys = keys;
-        this.tokens = new GivenTokens(keys);
+
         this.list = list;
         this.meter = meter;
         this.admission = admission;
@@ -94,39 +92,18 @@ final class StrongRoutes {
     }
 
     private void ask(Exchange exchange, StrongRequest request, @Nullable BodyReader body) {
-        admission.enter(
-                exchange,
-                request.timeoutNanos(),
-                body,
-                timeoutNanos -> admitted(exchange, request.within(timeoutNanos), body));
-    }
-
-    private void admitted(Exchange exchange, StrongRequest request, @Nullable BodyReader body) {
         Consumer<StrongOutcome> ended =
                 outcome -> {
                     BodyReader.releaseIfAny(body);
                     exchange.onLoop(() -> answer(exchange, request, outcome));
                 };
-        Fence fence = request.fence();
-        if (fence == null) {
-            keys.strong(request, ended);
-            return;
-        }
-        long deadline = System.nanoTime() + request.timeoutNanos();
-        LongConsumer found =
-                newest -> {
-                    if (newest > 0 && newest >= fence.token()) {
-                        keys.strong(
-                                request.within(Math.max(1, deadline - System.nanoTime())), ended);
-                    } else {
-                        BodyReader.releaseIfAny(body);
-                        exchange.onLoop(() ->
-                                exchange.problem(
-                                        LockRoutes.unknownToken(
-                                                fence.lock(), fence.token(), newest)));
-                    }
-                };
-        tokens.newest(fence, request.timeoutNanos(), found, ended::accept);
+        admission.enter(
+                exchange,
+                request.timeoutNanos(),
+                body,
+                request.fence(),
+                ended::accept,
+                left -> keys.strong(request.within(left), ended));
     }
 
     private void answer(Exchange exchange, StrongRequest request, StrongOutcome outcome) {
@@ -156,7 +133,7 @@ final class StrongRoutes {
             case StrongOutcome.IdInUse _ ->
                     exchange.problem(StrongHeaders.idInUse(exchange.headers(), request.key()));
             case Failure failure -> {
-                boolean isWrite = request.change() != null;
+                boolean isWrite = !request.isRead();
                 if (isWrite) {
                     meter.writeFailed(failure);
                 }

@@ -154,7 +154,7 @@ public final class Server {
                         vertx,
                         new HttpApi.Parts(
                                 node,
-                                node,
+                                node.strongKeys(),
                                 node,
                                 node,
                                 clusterId,
@@ -336,7 +336,7 @@ public final class Server {
 
     /** The same for strong keys. */
     public StrongKeys strongKeys() {
-        return node;
+        return node.strongKeys();
     }
 
     /** Whether it takes requests for values. */

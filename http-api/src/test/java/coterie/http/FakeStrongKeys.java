@@ -2,10 +2,13 @@ package coterie.http;
 
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
+import coterie.replication.api.SnapshotOutcome;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.StrongStatus;
+import coterie.replication.api.TransactionOutcome;
+import coterie.replication.api.TransactionRequest;
 import coterie.replication.register.Condition;
 import coterie.replication.register.Version;
 import coterie.ring.Key;
@@ -15,7 +18,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +39,14 @@ public final class FakeStrongKeys implements StrongKeys {
     /** What the next request ends in, whatever it asks for. */
     @Nullable StrongOutcome next;
 
+    final List<TransactionRequest> transactions = new ArrayList<>();
+
+    /** What the next transactions end in; any further one commits and changes nothing. */
+    public final Queue<TransactionOutcome> decisions = new ConcurrentLinkedQueue<>();
+
+    /** What the next snapshot ends in. */
+    @Nullable SnapshotOutcome nextSnapshot;
+
     /** What the next listing ends in. */
     @Nullable ListOutcome nextList;
 
@@ -40,7 +54,7 @@ public final class FakeStrongKeys implements StrongKeys {
     public synchronized void strong(StrongRequest request, Consumer<StrongOutcome> listener) {
         requests.add(request);
         notifyAll();
-        StrongRequest.Change change = request.change();
+        StrongRequest.Change change = (StrongRequest.Change) request.action();
         StrongOutcome.Found present = values.get(request.key());
         StrongOutcome outcome;
         if (next != null) {
@@ -117,5 +131,31 @@ public final class FakeStrongKeys implements StrongKeys {
     @Override
     public StrongStatus strongStatus() {
         return StrongStatus.NONE;
+    }
+
+    @Override
+    public synchronized void transact(
+            TransactionRequest request, Consumer<TransactionOutcome> listener) {
+        transactions.add(request);
+        TransactionOutcome outcome =
+                Objects.requireNonNullElse(
+                        decisions.poll(),
+                        new TransactionOutcome.Committed(new Version(0xC0FFEE, 0)));
+        Thread.ofVirtual().start(() -> listener.accept(outcome));
+    }
+
+    /** All transactions that have come. */
+    public synchronized List<TransactionRequest> transactions() {
+        return List.copyOf(transactions);
+    }
+
+    @Override
+    public synchronized void snapshot(
+            List<Key> keys, long timeoutNanos, Consumer<SnapshotOutcome> listener) {
+        SnapshotOutcome outcome =
+                Objects.requireNonNullElse(
+                        nextSnapshot, new SnapshotOutcome.Taken(new TreeMap<>(values)));
+        nextSnapshot = null;
+        Thread.ofVirtual().start(() -> listener.accept(outcome));
     }
 }

@@ -264,7 +264,7 @@ class StrongRoutesTest {
                     "id-in-use",
                     "'r1'",
                     "'b/k'");
-            assertThat(strong.requests.getLast().change())
+            assertThat((StrongRequest.Change) strong.requests.getLast().action())
                     .extracting(StrongRequest.Change::requestId)
                     .isEqualTo("r1");
         }

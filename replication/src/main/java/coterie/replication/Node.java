@@ -9,10 +9,9 @@ import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.StrongKeys;
-import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
-import coterie.replication.api.StrongStatus;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.cluster.Agreement;
 import coterie.replication.cluster.AgreementView;
@@ -53,7 +52,7 @@ import org.jspecify.annotations.Nullable;
  * up; there is therefore no way to stop one but to drop it, with its environments.
  */
 public final class Node
-        implements NodePort, KeyValueStore, StrongKeys, ClusterView, ClusterChanges, PeerListener {
+        implements NodePort, KeyValueStore, ClusterView, ClusterChanges, PeerListener {
 
     private final NodeId self;
     private final Partitioner partitioner;
@@ -172,7 +171,7 @@ public final class Node
         shard.post(() -> shard.coordinator().list(request, listener));
     }
 
-    private Shard shardOf(ListRequest request) {
+    Shard shardOf(ListRequest request) {
         return shards.get(Math.floorMod(request.bucket().hashCode(), shards.size()));
     }
 
@@ -192,32 +191,15 @@ public final class Node
         roles.findDiskAgain();
     }
 
-    @Override
-    public void listStrong(ListRequest request, Consumer<ListOutcome> listener) {
-        Shard shard = shardOf(request);
-        withStrongKeys(shard, () -> shard.strong().list(request, listener), listener);
+    /** The cluster's strong keys, through this node. */
+    public StrongKeys strongKeys() {
+        return new NodeStrongKeys(this, shards, roles);
     }
 
     @Override
-    public void strong(StrongRequest request, Consumer<StrongOutcome> listener) {
+    public void step(StrongRequest request, Consumer<RegisterOutcome> listener) {
         Shard shard = shardOf(request.key());
-        withStrongKeys(shard, () -> shard.strong().request(request, listener), listener);
-    }
-
-    /** A cluster's first request has the disks registered, and tries again meanwhile. */
-    private void withStrongKeys(Shard shard, Runnable request, Consumer<? super Failure> refused) {
-        if (agreed().strong().areInUse()) {
-            shard.post(request);
-        } else {
-            roles.wantStrongKeys(() -> shard.post(request), refused);
-        }
-    }
-
-    @Override
-    public StrongStatus strongStatus() {
-        return shards.stream()
-                .map(shard -> shard.strong().status())
-                .reduce(StrongStatus.NONE, StrongStatus::plus);
+        shard.post(() -> shard.strong().step(request, listener));
     }
 
     @Override
@@ -238,7 +220,7 @@ public final class Node
         }
     }
 
-    private Shard shardOf(Key key) {
+    Shard shardOf(Key key) {
         return shardOf(partitioner.of(key));
     }
 

@@ -31,7 +31,7 @@ public final class VirtualTime {
     }
 
     /** Nanoseconds since the beginning. */
-    long nanos() {
+    public long nanos() {
         return nowNanos;
     }
 
@@ -45,12 +45,12 @@ public final class VirtualTime {
     }
 
     /** Has the task run after so long. */
-    void later(long nanos, Runnable task) {
+    public void later(long nanos, Runnable task) {
         due.add(new Due(nowNanos + nanos, order++, task));
     }
 
     /** The same, unless it is cancelled before. */
-    Environment.Timer after(long nanos, Runnable task) {
+    public Environment.Timer after(long nanos, Runnable task) {
         boolean[] cancelled = new boolean[1];
         later(
                 nanos,
@@ -70,7 +70,7 @@ public final class VirtualTime {
     }
 
     /** Lets time pass. */
-    void pass(long millis) {
+    public void pass(long millis) {
         long untilNanos = nowNanos + millis * MILLI;
         for (Due next = due.peek(); next != null && next.atNanos <= untilNanos; next = due.peek()) {
             due.remove();

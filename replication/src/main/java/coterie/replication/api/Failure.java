@@ -1,5 +1,6 @@
 package coterie.replication.api;
 
+import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
 import java.util.ArrayList;
@@ -7,7 +8,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Ways in which any request of a client can fail. */
-public sealed interface Failure extends ReadOutcome, WriteOutcome, ListOutcome, StrongOutcome {
+public sealed interface Failure
+        extends ReadOutcome,
+                WriteOutcome,
+                ListOutcome,
+                StrongOutcome,
+                TransactionOutcome,
+                SnapshotOutcome {
 
     /**
      * Too few replicas answered, or the quorum has become impossible, or a read's context was not
@@ -21,6 +28,11 @@ public sealed interface Failure extends ReadOutcome, WriteOutcome, ListOutcome, 
      */
     record QuorumNotMet(int required, int received, List<ReplicaReport> replicas, Outcome outcome)
             implements Failure {
+
+        /** The same, where an earlier step may have left something behind. */
+        public QuorumNotMet withUnknownOutcome() {
+            return new QuorumNotMet(required, received, replicas, Outcome.UNKNOWN);
+        }
 
         /** The same, where it was the node's own lease that was missing in the end. */
         public QuorumNotMet withoutLease(NodeId node) {
@@ -101,4 +113,7 @@ public sealed interface Failure extends ReadOutcome, WriteOutcome, ListOutcome, 
 
     /** The member that was asked for by name is not one of the cluster. */
     record UnknownMember(NodeId node) implements Failure {}
+
+    /** The time was up at a strong key that transactions held; a write's outcome is unknown. */
+    record Contended(Key key) implements Failure {}
 }

@@ -1,5 +1,7 @@
 package coterie.replication.api;
 
+import coterie.ring.Key;
+import java.util.List;
 import java.util.function.Consumer;
 
 /**
@@ -12,6 +14,12 @@ public interface StrongKeys {
 
     /** Reads or changes a key. */
     void strong(StrongRequest request, Consumer<StrongOutcome> listener);
+
+    /** Changes several keys, all or none. */
+    void transact(TransactionRequest request, Consumer<TransactionOutcome> listener);
+
+    /** Reads 1 to {@value TransactionRequest#MAX_KEYS} different keys at one moment. */
+    void snapshot(List<Key> keys, long timeoutNanos, Consumer<SnapshotOutcome> listener);
 
     /**
      * Lists the strong keys of a bucket that have a value. A key that changes meanwhile may be

@@ -1,19 +1,26 @@
 package coterie.replication.api;
 
 import coterie.replication.register.Fence;
+import coterie.replication.register.State;
 import coterie.replication.register.Version;
 import coterie.storage.version.Content;
 import org.jspecify.annotations.Nullable;
 
 /** How a request to a strong key ended. */
-public sealed interface StrongOutcome
+public sealed interface StrongOutcome extends RegisterOutcome
         permits StrongOutcome.Found,
                 StrongOutcome.Absent,
                 StrongOutcome.Changed,
-                StrongOutcome.ConditionFailed,
-                StrongOutcome.Fenced,
+                StrongOutcome.Refusal,
                 StrongOutcome.IdInUse,
                 Failure {
+
+    /** What a reader finds in a state. */
+    static StrongOutcome of(State state) {
+        Version version = state.version();
+        Content content = state.content();
+        return version == null || content == null ? Absent.ABSENT : new Found(version, content);
+    }
 
     /** The key's value at one moment between request and answer. */
     record Found(Version version, Content content) implements StrongOutcome {}
@@ -30,12 +37,15 @@ public sealed interface StrongOutcome
      */
     record Changed(@Nullable Version version) implements StrongOutcome {}
 
+    /** The key is not as the request needs it. */
+    sealed interface Refusal extends StrongOutcome {}
+
     /**
      * The condition did not hold, and nothing was changed.
      *
      * @param present the version of the value that was there, or null where there was none
      */
-    record ConditionFailed(@Nullable Version present) implements StrongOutcome {}
+    record ConditionFailed(@Nullable Version present) implements Refusal {}
 
     /**
      * The key is guarded, and the request came with a lower token or with one of another lock.
@@ -43,10 +53,10 @@ public sealed interface StrongOutcome
      *
      * @param by the highest token that has touched the key
      */
-    record Fenced(Fence by) implements StrongOutcome {}
+    record Fenced(Fence by) implements Refusal {}
 
-    /** Another change of the key has had this request id. Nothing was changed. */
-    enum IdInUse implements StrongOutcome {
+    /** Another change of the key, or another transaction, has had this id. Nothing was changed. */
+    enum IdInUse implements StrongOutcome, TransactionOutcome {
         ID_IN_USE
     }
 }

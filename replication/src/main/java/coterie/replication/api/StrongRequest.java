@@ -2,24 +2,46 @@ package coterie.replication.api;
 
 import coterie.replication.register.Condition;
 import coterie.replication.register.Fence;
+import coterie.replication.register.Intent;
+import coterie.replication.register.Outcome;
+import coterie.replication.register.State;
+import coterie.replication.register.Version;
+import coterie.replication.register.Wish;
+import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's request to a strong key, a key space of its own beside that of {@link GetRequest} and
- * {@link PutRequest}.
+ * A request to a strong key, a key space of its own beside that of {@link GetRequest} and {@link
+ * PutRequest}.
  *
- * @param change null to read the key
+ * @param action null to read the key
  * @param fence the lock's token with which it comes, or null. A client chooses for itself to be
  *     fenced: without a token its request is let through, whatever has touched the key
  * @param timeoutNanos after which the request fails, from when the node takes it
  */
 public record StrongRequest(
-        Key key, @Nullable Change change, @Nullable Fence fence, long timeoutNanos) {
+        Key key, @Nullable Action action, @Nullable Fence fence, long timeoutNanos) {
 
     /** The most bytes of a value whatever the settings say: each promise rewrites and sends it. */
     public static final int MAX_VALUE_BYTES = 4 << 20;
+
+    /** A client asks for a {@link Change}; the others are the steps of transactions. */
+    public sealed interface Action {}
+
+    /** To put an intent on the key, if the condition holds. */
+    public record Intend(Intent intent, Condition condition) implements Action {}
+
+    /** To take away the intent of this try, if it is still there, and keep its value or not. */
+    public record Resolve(Version attempt, boolean isCommitted) implements Action {}
+
+    /** To read the whole register; answered by {@link RegisterOutcome.Seen}. */
+    public enum Inspect implements Action {
+        INSPECT
+    }
 
     /**
      * What is to become of the key.
@@ -28,8 +50,8 @@ public record StrongRequest(
      * @param content null to delete what is there
      * @param requestId under which it takes effect once, however often it is sent; or null
      */
-    public record Change(
-            Condition condition, @Nullable Content content, @Nullable String requestId) {
+    public record Change(Condition condition, @Nullable Content content, @Nullable String requestId)
+            implements Action {
 
         /** One without a request id. */
         public Change(Condition condition, @Nullable Content content) {
@@ -39,11 +61,57 @@ public record StrongRequest(
 
     /** Whether it does no harm to carry it out twice. */
     public boolean isRepeatable() {
-        return change == null || change.requestId() != null;
+        return switch (action) {
+            case null -> true;
+            case Inspect _, Resolve _ -> true;
+            case Change change -> change.requestId() != null;
+            // A late copy could come after the commit, and undo what was written since.
+            case Intend _ -> false;
+        };
+    }
+
+    /** Whether it leaves the key's value and intent as they are. */
+    public boolean isRead() {
+        return action == null || action instanceof Inspect;
     }
 
     /** The same, with so much time left. */
     public StrongRequest within(long nanos) {
-        return new StrongRequest(key, change, fence, nanos);
+        return new StrongRequest(key, action, fence, nanos);
+    }
+
+    /** What the register is asked for, without the request id. */
+    public Wish wish(Supplier<Version> versions) {
+        return switch (action) {
+            case null -> new Wish.Read(fence);
+            case Inspect _ -> new Wish.Read(fence);
+            case Change change ->
+                    new Wish.Write(versions.get(), change.condition(), change.content(), fence);
+            case Intend intend -> new Wish.Intend(intend.intent(), intend.condition(), fence);
+            case Resolve resolve -> new Wish.Resolve(resolve.attempt(), resolve.isCommitted());
+        };
+    }
+
+    /**
+     * What the sender is told of the wish's outcome.
+     *
+     * @param notMet says which replicas were missing
+     */
+    public RegisterOutcome answer(
+            Outcome outcome, Epoch epoch, Function<Failure.Outcome, Failure> notMet) {
+        return switch (outcome) {
+            case Outcome.Found(State state) ->
+                    action == null && state.intent() == null
+                            ? StrongOutcome.of(state)
+                            : new RegisterOutcome.Seen(state, epoch);
+            case Outcome.Written written -> new StrongOutcome.Changed(written.version());
+            case Outcome.ConditionFailed failed ->
+                    new StrongOutcome.ConditionFailed(failed.present());
+            case Outcome.Fenced fenced -> new StrongOutcome.Fenced(fenced.by());
+            case Outcome.IdInUse _ -> StrongOutcome.IdInUse.ID_IN_USE;
+            case Outcome.Unknown _ -> notMet.apply(Failure.Outcome.UNKNOWN);
+            case Outcome.NotDone _, Outcome.AskArchive _ ->
+                    notMet.apply(Failure.Outcome.NOTHING_DONE);
+        };
     }
 }

@@ -39,6 +39,7 @@ final class OutcomeCodec {
     private static final int WRITTEN_LAST = 10;
 
     private static final int NO_LEASE = 11;
+    private static final int CONTENDED = 12;
 
     private static final int PRESENT = 1;
     private static final int LEAST_TARGET_BYTES = 3;
@@ -103,6 +104,10 @@ final class OutcomeCodec {
                 out.u8(NO_LEASE);
                 Fields.putNode(out, missing.node());
             }
+            case Failure.Contended contended -> {
+                out.u8(CONTENDED);
+                Fields.putKey(out, contended.key());
+            }
             case Failure.UnknownMember unknown -> {
                 out.u8(UNKNOWN_MEMBER);
                 Fields.putNode(out, unknown.node());
@@ -163,6 +168,7 @@ final class OutcomeCodec {
             case STORAGE_FULL -> Failure.StorageFull.FULL;
             case NOT_READY -> new Failure.NotReady(in.text());
             case NO_LEASE -> new Failure.NoLease(Fields.node(in));
+            case CONTENDED -> new Failure.Contended(Fields.key(in));
             case UNKNOWN_MEMBER -> new Failure.UnknownMember(Fields.node(in));
             default -> null;
         };

@@ -1,6 +1,6 @@
 package coterie.replication.message;
 
-import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.RegisterOutcome;
 import coterie.replication.register.Answer;
 import coterie.replication.register.Ballot;
 import coterie.replication.register.Question;
@@ -41,7 +41,7 @@ public sealed interface RegisterReply extends Reply {
     }
 
     /** How the client's request ended. */
-    record Settled(long id, Epoch epoch, StrongOutcome outcome) implements RegisterReply {
+    record Settled(long id, Epoch epoch, RegisterOutcome outcome) implements RegisterReply {
 
         static final int KIND = 0xB1;
 
@@ -57,7 +57,7 @@ public sealed interface RegisterReply extends Reply {
 
         /** Null where the outcome is one of a newer version. */
         static @Nullable Settled decode(long id, Epoch epoch, Input in) throws MalformedException {
-            StrongOutcome outcome = StrongCodec.decodeOutcome(in);
+            RegisterOutcome outcome = StrongCodec.decodeOutcome(in);
             return outcome == null ? null : new Settled(id, epoch, outcome);
         }
     }

@@ -1,6 +1,6 @@
 package coterie.replication.message;
 
-import coterie.replication.api.StrongRequest.Change;
+import coterie.replication.api.StrongRequest;
 import coterie.replication.register.Ballot;
 import coterie.replication.register.Fence;
 import coterie.replication.register.Question;
@@ -73,14 +73,14 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
      * Hands a client's request to the node that proposes the key's changes. Answered by {@link
      * RegisterReply.Settled}; a duplicate, known by sender and id, gets the first one's answer.
      *
-     * @param change null for a read that could not be answered without a round
+     * @param action null for a read that could not be answered without a round
      * @param fence the lock's token with which the client came, or null
      */
     record Propose(
             long id,
             Epoch epoch,
             Key key,
-            @Nullable Change change,
+            StrongRequest.@Nullable Action action,
             @Nullable Fence fence,
             int timeoutMillis)
             implements RegisterRequest<RegisterReply.Settled> {
@@ -106,16 +106,16 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
         public void encode(Output out) {
             Fields.putKey(out, key);
             out.u32(timeoutMillis);
-            StrongCodec.encode(out, change);
+            StrongCodec.encode(out, action);
             RegisterCodec.encode(out, fence);
         }
 
         static Propose decode(long id, Epoch epoch, Input in) throws MalformedException {
             Key key = Fields.key(in);
             int timeoutMillis = Fields.count(in);
-            Change change = StrongCodec.decodeChange(in);
+            StrongRequest.Action action = StrongCodec.decodeAction(in);
             Fence fence = RegisterCodec.decodeFence(in);
-            return new Propose(id, epoch, key, change, fence, timeoutMillis);
+            return new Propose(id, epoch, key, action, fence, timeoutMillis);
         }
     }
 

@@ -1,12 +1,17 @@
 package coterie.replication.message;
 
 import coterie.replication.api.Failure;
+import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
 import coterie.replication.api.StrongRequest.Change;
 import coterie.replication.register.Condition;
 import coterie.replication.register.Fence;
+import coterie.replication.register.Intent;
 import coterie.replication.register.RegisterCodec;
+import coterie.replication.register.State;
 import coterie.replication.register.Version;
+import coterie.ring.Epoch;
 import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
@@ -17,10 +22,18 @@ import coterie.storage.version.Value;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The bytes of a client's request to a strong key, and of its outcome, between two nodes. */
-final class StrongCodec {
+/**
+ * The bytes of a request to a strong key and of its outcome, in messages and in the records of
+ * transactions.
+ */
+public final class StrongCodec {
 
     private static final int READ = 0;
+    private static final int CHANGE = 1;
+    private static final int INTEND = 2;
+    private static final int RESOLVE = 3;
+    private static final int INSPECT = 4;
+
     private static final int ALWAYS = 1;
     private static final int IF_ABSENT = 2;
     private static final int IF_UNCHANGED = 3;
@@ -32,17 +45,38 @@ final class StrongCodec {
     private static final int FAILED = 4;
     private static final int FENCED = 5;
     private static final int ID_IN_USE = 6;
+    private static final int SEEN = 7;
 
     private static final int PRESENT = 1;
 
     private StrongCodec() {}
 
-    static void encode(Output out, @Nullable Change change) {
-        if (change == null) {
-            out.u8(READ);
-            return;
+    static void encode(Output out, StrongRequest.@Nullable Action action) {
+        switch (action) {
+            case null -> out.u8(READ);
+            case Change(Condition condition, Content content, String id) -> {
+                out.u8(CHANGE);
+                encode(out, condition);
+                VersionCodec.encode(out, content == null ? Tombstone.TOMBSTONE : content);
+                out.text(Objects.requireNonNullElse(id, ""));
+            }
+            case StrongRequest.Intend(Intent intent, Condition condition) -> {
+                out.u8(INTEND);
+                RegisterCodec.encode(out, intent);
+                encode(out, condition);
+            }
+            case StrongRequest.Resolve(Version attempt, boolean isCommitted) -> {
+                out.u8(RESOLVE);
+                RegisterCodec.encode(out, attempt);
+                out.u8(isCommitted ? 1 : 0);
+            }
+            case StrongRequest.Inspect _ -> out.u8(INSPECT);
         }
-        switch (change.condition()) {
+    }
+
+    /** Writes a condition. */
+    public static void encode(Output out, Condition condition) {
+        switch (condition) {
             case Condition.Always _ -> out.u8(ALWAYS);
             case Condition.Absent _ -> out.u8(IF_ABSENT);
             case Condition.Unchanged(Version since) -> {
@@ -50,24 +84,34 @@ final class StrongCodec {
                 RegisterCodec.encode(out, since);
             }
         }
-        Content content = change.content();
-        VersionCodec.encode(out, content == null ? Tombstone.TOMBSTONE : content);
-        out.text(Objects.requireNonNullElse(change.requestId(), ""));
     }
 
-    static @Nullable Change decodeChange(Input in) throws MalformedException {
+    static StrongRequest.@Nullable Action decodeAction(Input in) throws MalformedException {
         int kind = in.u8();
-        Condition condition =
-                switch (kind) {
-                    case READ -> null;
-                    case ALWAYS -> Condition.Always.ALWAYS;
-                    case IF_ABSENT -> Condition.Absent.ABSENT;
-                    case IF_UNCHANGED -> new Condition.Unchanged(RegisterCodec.decodeVersion(in));
-                    default -> throw new MalformedException("a change of the unknown kind " + kind);
-                };
-        if (condition == null) {
-            return null;
-        }
+        return switch (kind) {
+            case READ -> null;
+            case CHANGE -> decodeChange(in);
+            case INTEND ->
+                    new StrongRequest.Intend(RegisterCodec.decodeIntent(in), decodeCondition(in));
+            case RESOLVE ->
+                    new StrongRequest.Resolve(RegisterCodec.decodeVersion(in), in.u8() != 0);
+            case INSPECT -> StrongRequest.Inspect.INSPECT;
+            default -> throw new MalformedException("an action of the unknown kind " + kind);
+        };
+    }
+
+    private static Condition decodeCondition(Input in) throws MalformedException {
+        int kind = in.u8();
+        return switch (kind) {
+            case ALWAYS -> Condition.Always.ALWAYS;
+            case IF_ABSENT -> Condition.Absent.ABSENT;
+            case IF_UNCHANGED -> new Condition.Unchanged(RegisterCodec.decodeVersion(in));
+            default -> throw new MalformedException("a condition of the unknown kind " + kind);
+        };
+    }
+
+    private static Change decodeChange(Input in) throws MalformedException {
+        Condition condition = decodeCondition(in);
         Value value = VersionCodec.decodeValue(in);
         String id = in.text();
         return new Change(
@@ -76,8 +120,14 @@ final class StrongCodec {
                 id.isEmpty() ? null : id);
     }
 
-    static void encode(Output out, StrongOutcome outcome) {
+    /** Writes an outcome. */
+    public static void encode(Output out, RegisterOutcome outcome) {
         switch (outcome) {
+            case RegisterOutcome.Seen(State state, Epoch epoch) -> {
+                out.u8(SEEN);
+                RegisterCodec.encode(out, state);
+                out.varint(epoch.value());
+            }
             case StrongOutcome.Found(Version version, Content content) -> {
                 out.u8(FOUND);
                 RegisterCodec.encode(out, version);
@@ -108,7 +158,7 @@ final class StrongCodec {
     }
 
     /** The outcome, or null where it is one of a newer version. */
-    static @Nullable StrongOutcome decodeOutcome(Input in) throws MalformedException {
+    public static @Nullable RegisterOutcome decodeOutcome(Input in) throws MalformedException {
         return switch (in.u8()) {
             case FOUND -> {
                 Version version = RegisterCodec.decodeVersion(in);
@@ -117,6 +167,8 @@ final class StrongCodec {
                 }
                 throw new MalformedException("a tombstone that was found");
             }
+            case SEEN ->
+                    new RegisterOutcome.Seen(RegisterCodec.decodeState(in), new Epoch(in.varint()));
             case ABSENT -> StrongOutcome.Absent.ABSENT;
             case ID_IN_USE -> StrongOutcome.IdInUse.ID_IN_USE;
             case CHANGED -> new StrongOutcome.Changed(decodeVersion(in));

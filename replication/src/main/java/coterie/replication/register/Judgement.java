@@ -35,7 +35,8 @@ final class Judgement {
 
     private Outcome judge(Proposal proposal) {
         Wish wish = proposal.wish();
-        state = state.touched(wish.fence());
+        // A transaction with a lower token may still commit, so a higher one waits for it.
+        state = state.intent() == null ? state.touched(wish.fence()) : state;
         Outcome earlier =
                 wish instanceof Wish.Write write ? earlier(write, proposal.sentIn()) : null;
         if (earlier != null) {
@@ -50,7 +51,15 @@ final class Judgement {
                 showsOutline |= state.lacksValue();
                 yield new Outcome.Found(state);
             }
-            case Wish.Write write -> apply(proposal, write);
+            case Wish.Write write ->
+                    state.intent() == null
+                            ? apply(proposal, write)
+                            : new Outcome.Found(state.outline());
+            case Wish.Intend intend -> apply(proposal, intend);
+            case Wish.Resolve(Version attempt, boolean isCommitted) -> {
+                state = state.isHeldBy(attempt) ? state.resolved(isCommitted) : state;
+                yield new Outcome.Written(null);
+            }
             case Wish.Rewrite rewrite -> {
                 isRewrite = true;
                 state = state.with(rewrite.receipts().apply(state.receipts()));
@@ -102,6 +111,24 @@ final class Judgement {
                                     .plus(new Receipts.Receipt(once.id(), ballot, holds, named)));
         }
         return holds ? new Outcome.Written(named) : new Outcome.ConditionFailed(named);
+    }
+
+    /**
+     * An intent that was sent before and is gone again was void, so it does no harm a second time.
+     */
+    private Outcome apply(Proposal proposal, Wish.Intend intend) {
+        Version attempt = intend.intent().attempt();
+        if (state.intent() != null) {
+            return state.isHeldBy(attempt)
+                    ? new Outcome.Written(attempt)
+                    : new Outcome.Found(state.outline());
+        }
+        if (!intend.condition().holds(state)) {
+            return new Outcome.ConditionFailed(state.isPresent() ? state.version() : null);
+        }
+        effects.add(proposal);
+        state = state.heldBy(intend.intent());
+        return new Outcome.Written(attempt);
     }
 
     /** The state that they leave. */

@@ -5,7 +5,10 @@ import org.jspecify.annotations.Nullable;
 /** What became of a {@link Wish}. */
 public sealed interface Outcome {
 
-    /** What the register held at one moment between the request and this. */
+    /**
+     * What the register held at one moment between the request and this. A write that an intent
+     * keeps out gets the outline, and has changed nothing.
+     */
     record Found(State state) implements Outcome {}
 
     /**

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +43,11 @@ public class Proposer {
          * A condition failed by a state that was chosen some time ago: looks whether it still is.
          */
         void look(Proposal proposal);
+
+        /** Tells what this node's own replica holds, or null where it cannot say. */
+        default void recall(Consumer<@Nullable State> listener) {
+            listener.accept(null);
+        }
     }
 
     /** What was chosen last, and a ballot that a majority has promised since. */
@@ -49,6 +55,7 @@ public class Proposer {
 
     private enum Phase {
         IDLE,
+        RECALLING,
         PREPARING,
         ACCEPTING
     }
@@ -153,7 +160,7 @@ public class Proposer {
                             .map(Answer.Known::state)
                             .reduce(Proposer::moreForgotten)
                             .orElseThrow();
-            round = round.stream().filter(proposal -> !proposal.isAnswered()).toList();
+            dropWithdrawn();
             if (isChosen(latest)) {
                 concludeFrom(state);
             } else {
@@ -215,10 +222,32 @@ public class Proposer {
             round = List.of();
             looking.forEach(port::look);
         } else if (judged.lacksValue()) {
-            prepare();
+            recall(state);
         } else {
             accept(judged);
         }
+    }
+
+    /** Takes the values that an outline leaves out from the own replica, which spares a sync. */
+    private void recall(State outline) {
+        Ballot promised = ballot;
+        phase = Phase.RECALLING;
+        chosen = null;
+        port.recall(own -> {
+            if (phase != Phase.RECALLING || !ballot.equals(promised)) {
+                return;
+            }
+            if (own != null && own.outline().equals(outline) && promised.epoch() == port.epoch()) {
+                dropWithdrawn();
+                accept(own);
+            } else {
+                prepare();
+            }
+        });
+    }
+
+    private void dropWithdrawn() {
+        round = round.stream().filter(one -> !one.isAnswered()).toList();
     }
 
     private void accept(State state) {

@@ -18,9 +18,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * ballot     varint epoch, varint round, u64 life
- * state      u8 flags: 1 it has a version, 2 its value is left out, 4 it has receipts; the version
- *            as u64 life, varint number; the value; the fence; the memory as a ballot, varint runs,
- *            and each as a ballot, u64 life, varint first and last; the receipts
+ * state      u8 flags: 1 it has a version, 2 its value is left out, 4 it has receipts, 8 an intent;
+ *            the version as u64 life, varint number; the value; the fence; the memory as a ballot,
+ *            varint runs, and each as a ballot, u64 life, varint first and last; the receipts; the
+ *            intent
+ * intent     the id as a text; the try as a version; u8 1 if a value or a tombstone follows
  * receipts   a ballot, varint count, and each as u8 flags: 1 it has a version, 2 written; the id as
  *            three u64; a ballot; the version
  * fence      the lock as a text, which is empty where there is none; varint token after one
@@ -35,6 +37,7 @@ public final class RegisterCodec {
     private static final int HAS_VERSION = 1;
     private static final int LEFT_OUT = 2;
     private static final int HAS_RECEIPTS = 4;
+    private static final int HAS_INTENT = 8;
     private static final int WRITTEN = 2;
     private static final int VOTED = 1;
     private static final int PARTIAL = 2;
@@ -100,16 +103,19 @@ public final class RegisterCodec {
     /** Writes a state. */
     public static void encode(Output out, State state) {
         Version version = state.version();
+        Intent intent = state.intent();
+        boolean isLeftOut = State.LEFT_OUT.equals(state.content());
         boolean hasReceipts = !state.receipts().equals(Receipts.NONE);
         out.u8(
                 (version == null ? 0 : HAS_VERSION)
-                        | (state.lacksValue() ? LEFT_OUT : 0)
+                        | (isLeftOut ? LEFT_OUT : 0)
+                        | (intent == null ? 0 : HAS_INTENT)
                         | (hasReceipts ? HAS_RECEIPTS : 0));
         if (version != null) {
             encode(out, version);
         }
         Content content = state.content();
-        if (!state.lacksValue()) {
+        if (!isLeftOut) {
             VersionCodec.encode(out, content == null ? Tombstone.TOMBSTONE : content);
         }
         encode(out, state.fence());
@@ -125,6 +131,26 @@ public final class RegisterCodec {
         if (hasReceipts) {
             encode(out, state.receipts());
         }
+        if (intent != null) {
+            encode(out, intent);
+        }
+    }
+
+    /** Writes an intent. */
+    public static void encode(Output out, Intent intent) {
+        Value next = intent.next();
+        out.text(intent.id());
+        encode(out, intent.attempt());
+        out.u8(next == null ? 0 : 1);
+        if (next != null) {
+            VersionCodec.encode(out, next);
+        }
+    }
+
+    /** Reads it. */
+    public static Intent decodeIntent(Input in) throws MalformedException {
+        return new Intent(
+                in.text(), decodeVersion(in), in.u8() == 0 ? null : VersionCodec.decodeValue(in));
     }
 
     private static void encode(Output out, Receipts receipts) {
@@ -170,7 +196,8 @@ public final class RegisterCodec {
         }
         Content content = value instanceof Content there ? there : null;
         Receipts receipts = (flags & HAS_RECEIPTS) != 0 ? decodeReceipts(in) : Receipts.NONE;
-        return new State(version, content, fence, new Memory(runs, forgotten), receipts);
+        Intent intent = (flags & HAS_INTENT) != 0 ? decodeIntent(in) : null;
+        return new State(version, content, fence, new Memory(runs, forgotten), receipts, intent);
     }
 
     /** Writes a register. */

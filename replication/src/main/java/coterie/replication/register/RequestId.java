@@ -1,5 +1,11 @@
 package coterie.replication.register;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+
 /**
  * How a write is known again that a client sends more than once.
  *
@@ -11,5 +17,16 @@ public record RequestId(long high, long low, long digest) {
 
     boolean isNamedAs(RequestId other) {
         return high == other.high && low == other.low;
+    }
+
+    /** The SHA-256 of a line of text and some bytes. */
+    public static ByteBuffer hash(String head, byte[] bytes) {
+        try {
+            MessageDigest sha = MessageDigest.getInstance("SHA-256");
+            sha.update((head + "\n").getBytes(UTF_8));
+            return ByteBuffer.wrap(sha.digest(bytes));
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every JVM has SHA-256", e);
+        }
     }
 }

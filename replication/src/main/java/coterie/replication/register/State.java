@@ -1,6 +1,7 @@
 package coterie.replication.register;
 
 import coterie.storage.version.Content;
+import coterie.storage.version.Value;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,24 +13,29 @@ import org.jspecify.annotations.Nullable;
  *     it, for ever
  * @param memory the last writes
  * @param receipts the answers to the last writes that had a request id
+ * @param intent of the transaction that holds the key, or null
  */
 public record State(
         @Nullable Version version,
         @Nullable Content content,
         @Nullable Fence fence,
         Memory memory,
-        Receipts receipts) {
+        Receipts receipts,
+        @Nullable Intent intent) {
+
+    /** The type of a value that is collected like a tombstone; no client can send it. */
+    public static final String EXPIRING = "\0expiring";
 
     /** Stands for the value in an outline; no header can carry its type, so no client stores it. */
     static final Content LEFT_OUT = new Content("\0", new byte[0]);
 
-    /** One without receipts. */
+    /** One without receipts or an intent. */
     public State(
             @Nullable Version version,
             @Nullable Content content,
             @Nullable Fence fence,
             Memory memory) {
-        this(version, content, fence, memory, Receipts.NONE);
+        this(version, content, fence, memory, Receipts.NONE, null);
     }
 
     /**
@@ -48,7 +54,9 @@ public record State(
 
     /** Whether nothing is lost with it, once all have voted for it: a token is to be kept. */
     public boolean mayBeForgotten() {
-        return !isPresent() && fence == null;
+        return (content == null || content.contentType().equals(EXPIRING))
+                && fence == null
+                && intent == null;
     }
 
     /**
@@ -62,23 +70,53 @@ public record State(
     /** The same, or with a higher token. What is there keeps its version. */
     State touched(@Nullable Fence by) {
         boolean isNew = by != null && !by.equals(fence) && against(by) == null;
-        return isNew ? new State(version, content, by, memory, receipts) : this;
+        return isNew ? new State(version, content, by, memory, receipts, intent) : this;
     }
 
     State written(Version by, @Nullable Content next, Ballot ballot) {
-        return new State(by, next, fence, memory.plus(by, ballot), receipts);
+        return new State(by, next, fence, memory.plus(by, ballot), receipts, intent);
     }
 
     State with(Receipts others) {
-        return new State(version, content, fence, memory, others);
+        return new State(version, content, fence, memory, others, intent);
     }
 
-    /** All of it but the value, which is enough to judge a write or to confirm a read. */
+    /** Whether it has the intent of this try. */
+    public boolean isHeldBy(Version attempt) {
+        return intent != null && intent.attempt().equals(attempt);
+    }
+
+    State heldBy(Intent holder) {
+        return new State(version, content, fence, memory, receipts, holder);
+    }
+
+    /** The same without an intent, whose value it has if that is committed. */
+    public State resolved(boolean isCommitted) {
+        if (intent == null || intent.next() == null || !isCommitted) {
+            return new State(version, content, fence, memory, receipts, null);
+        }
+        Content next = intent.next() instanceof Content value ? value : null;
+        return new State(intent.attempt(), next, fence, memory, receipts, null);
+    }
+
+    /** The bytes of its value and of its intent's. */
+    public int valueBytes() {
+        Value next = intent == null ? null : intent.next();
+        return (content == null ? 0 : content.sizeBytes()) + (next == null ? 0 : next.sizeBytes());
+    }
+
+    /** All of it but the values, which is enough to judge a write or to confirm a read. */
     State outline() {
-        return isPresent() ? new State(version, LEFT_OUT, fence, memory, receipts) : this;
+        return new State(
+                version,
+                isPresent() ? LEFT_OUT : null,
+                fence,
+                memory,
+                receipts,
+                intent == null ? null : intent.outline());
     }
 
     boolean lacksValue() {
-        return LEFT_OUT.equals(content);
+        return LEFT_OUT.equals(content) || (intent != null && LEFT_OUT.equals(intent.next()));
     }
 }

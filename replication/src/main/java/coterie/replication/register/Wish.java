@@ -57,4 +57,15 @@ public sealed interface Wish {
             return null;
         }
     }
+
+    /** To put a transaction's intent on it, if the condition holds. */
+    record Intend(Intent intent, Condition condition, @Nullable Fence fence) implements Wish {}
+
+    /** To take away the intent of this try, if it is still there, and keep its value or not. */
+    record Resolve(Version attempt, boolean isCommitted) implements Wish {
+        @Override
+        public @Nullable Fence fence() {
+            return null;
+        }
+    }
 }

@@ -106,5 +106,18 @@ public enum Event {
     STRONG_READ_PROPOSED,
     STRONG_KEY_REPAIRED,
     STRONG_TOMBSTONE_COLLECTED,
-    STRONG_RECEIPTS_ARCHIVED
+    STRONG_RECEIPTS_ARCHIVED,
+    TRANSACTION_COMMITTED,
+    /** A transaction's condition failed, it was fenced, or another one had had its id. */
+    TRANSACTION_REFUSED,
+    /** A client was told to send its transaction again. */
+    TRANSACTION_UNDECIDED,
+    /** A coordinator began another try, which takes its keys in order. */
+    TRANSACTION_TRIED_AGAIN,
+    /** A try had been open for too long, and was to be aborted. */
+    TRANSACTION_ABORTED,
+    /** A request came to a key that a transaction held. */
+    INTENT_MET,
+    /** A snapshot's keys kept changing, so it held them. */
+    SNAPSHOT_HELD_KEYS
 }

@@ -1,6 +1,9 @@
 package coterie.replication.shard;
 
+import coterie.replication.api.RegisterOutcome;
+import coterie.replication.api.StrongRequest;
 import coterie.ring.NodeId;
+import java.util.function.Consumer;
 
 /** What a shard asks of its node as a whole. Safe to call from any thread. */
 public interface NodePort {
@@ -27,4 +30,7 @@ public interface NodePort {
 
     /** Has the node look for the id of its disk again, since a partition has lost it. */
     void findDiskAgain();
+
+    /** Brings a transaction's step to the shard of its key, where the listener is called. */
+    void step(StrongRequest request, Consumer<RegisterOutcome> listener);
 }

@@ -1,5 +1,7 @@
 package coterie.replication.shard;
 
+import coterie.replication.api.RegisterOutcome;
+import coterie.replication.api.StrongRequest;
 import coterie.replication.message.Reply;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
@@ -7,6 +9,7 @@ import coterie.storage.StorageEngine;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 
 /**
  * What every role of a shard may know: the clock and the network, the storage, the rings in force,
@@ -157,6 +160,14 @@ public final class ShardContext {
     /** Has all shards of this node know the age of its oldest hint. */
     public void tellOwnOldestHint() {
         node.tellOwnOldestHint();
+    }
+
+    /**
+     * Has a transaction's step carried out by the shard of its key; the listener is called in this
+     * one.
+     */
+    public void step(StrongRequest request, Consumer<RegisterOutcome> listener) {
+        node.step(request, outcome -> parts.mailbox().post(() -> listener.accept(outcome)));
     }
 
     /** Has the node look for the id of its disk again. */

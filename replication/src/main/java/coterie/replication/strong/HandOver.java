@@ -2,7 +2,7 @@ package coterie.replication.strong;
 
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.message.RegisterReply;
 import coterie.replication.message.RegisterRequest;
@@ -44,7 +44,7 @@ final class HandOver extends Operation implements Calls.Asker<RegisterReply.Sett
     private final StrongRequest request;
     private final Deque<NodeId> candidates;
     private final Map<NodeId, ReplicaState> states = new TreeMap<>();
-    private final Consumer<StrongOutcome> listener;
+    private final Consumer<RegisterOutcome> listener;
 
     /** How many nodes were handed the request and have neither answered nor refused. */
     private int holders;
@@ -56,7 +56,7 @@ final class HandOver extends Operation implements Calls.Asker<RegisterReply.Sett
             ShardContext shard,
             StrongRequest request,
             Deque<NodeId> candidates,
-            Consumer<StrongOutcome> listener) {
+            Consumer<RegisterOutcome> listener) {
         super(shard, request.timeoutNanos());
         this.request = request;
         this.candidates = candidates;
@@ -166,7 +166,7 @@ final class HandOver extends Operation implements Calls.Asker<RegisterReply.Sett
                 id,
                 shard().epoch(),
                 request.key(),
-                request.change(),
+                request.action(),
                 request.fence(),
                 millis - millis / ANSWER_SHARE);
     }
@@ -209,7 +209,7 @@ final class HandOver extends Operation implements Calls.Asker<RegisterReply.Sett
     }
 
     private boolean mayHaveBegun() {
-        return holders > 0 && request.change() != null;
+        return holders > 0 && !request.isRead();
     }
 
     private Failure notMet() {
@@ -220,7 +220,7 @@ final class HandOver extends Operation implements Calls.Asker<RegisterReply.Sett
                 mayHaveBegun() ? Failure.Outcome.UNKNOWN : Failure.Outcome.NOTHING_DONE);
     }
 
-    private void finish(StrongOutcome outcome) {
+    private void finish(RegisterOutcome outcome) {
         if (!hasEnded()) {
             end();
             listener.accept(outcome);

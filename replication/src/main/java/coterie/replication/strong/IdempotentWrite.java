@@ -1,7 +1,5 @@
 package coterie.replication.strong;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.register.Ballot;
@@ -18,10 +16,7 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.version.Content;
 import java.nio.ByteBuffer;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Map;
-import java.util.Objects;
 
 /**
  * A write with a request id. Where its register has archived receipts, it looks for its own among
@@ -48,19 +43,20 @@ final class IdempotentWrite {
             Proposers proposers,
             ReceiptArchive archive,
             StrongRequest request,
+            StrongRequest.Change change,
             KeyProposer.Listener listener) {
         this.shard = shard;
         this.proposers = proposers;
         this.archive = archive;
         this.request = request;
-        this.change = Objects.requireNonNull(request.change());
+        this.change = change;
         this.id = idOf(request.key(), change);
         this.deadline = shard.environment().nanos() + request.timeoutNanos();
         this.listener = listener;
     }
 
     private static RequestId idOf(Key key, StrongRequest.Change change) {
-        ByteBuffer name = hash(key.bucket() + "/" + change.requestId(), key.bytes());
+        ByteBuffer name = RequestId.hash(key.bucket() + "/" + change.requestId(), key.bytes());
         String condition =
                 switch (change.condition()) {
                     case Condition.Always _ -> "";
@@ -70,19 +66,9 @@ final class IdempotentWrite {
         Content content = change.content();
         ByteBuffer digest =
                 content == null
-                        ? hash(condition, new byte[0])
-                        : hash(condition + "/" + content.contentType(), content.bytes());
+                        ? RequestId.hash(condition, new byte[0])
+                        : RequestId.hash(condition + "/" + content.contentType(), content.bytes());
         return new RequestId(name.getLong(), name.getLong(), digest.getLong());
-    }
-
-    private static ByteBuffer hash(String head, byte[] bytes) {
-        try {
-            MessageDigest sha = MessageDigest.getInstance("SHA-256");
-            sha.update((head + "\n").getBytes(UTF_8));
-            return ByteBuffer.wrap(sha.digest(bytes));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JVM has SHA-256", e);
-        }
     }
 
     void start() {

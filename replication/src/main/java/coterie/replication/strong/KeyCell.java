@@ -13,7 +13,6 @@ import coterie.storage.Cells;
 import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
-import coterie.storage.version.Content;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +24,10 @@ import org.jspecify.annotations.Nullable;
  */
 record KeyCell(long storedMillis, Register register) {
 
-    /** For so long a write that is sent again under its request id finds its receipt. */
+    /**
+     * For so long a write that is sent again under its id finds its receipt, and a transaction its
+     * record.
+     */
     static final long RECEIPT_MILLIS = 10 * 60_000L;
 
     /** For so long a tombstone or a promise stays, since its round may still be under way. */
@@ -64,20 +66,19 @@ record KeyCell(long storedMillis, Register register) {
 
     /** Whether it has been left alone for so long that no request will miss it. */
     boolean isOld(ShardContext shard) {
-        long leastMillis =
-                register.state().receipts().equals(Receipts.NONE) ? ROUND_MILLIS : RECEIPT_MILLIS;
-        return shard.environment().wallMillis() - storedMillis >= leastMillis;
+        State state = register.state();
+        boolean isAnswer = state.isPresent() || !state.receipts().equals(Receipts.NONE);
+        return ageMillis(shard) >= (isAnswer ? RECEIPT_MILLIS : ROUND_MILLIS);
+    }
+
+    long ageMillis(ShardContext shard) {
+        return shard.environment().wallMillis() - storedMillis;
     }
 
     void putTo(Cells cells, Key key) {
-        Output out = new Output(OVERHEAD_BYTES + valueBytes(register.state()));
+        Output out = new Output(OVERHEAD_BYTES + register.state().valueBytes());
         out.u64(storedMillis);
         RegisterCodec.encode(out, register);
         cells.put(key, out.toBytes(), !Key.isOwnBucket(key.bucket()));
-    }
-
-    static int valueBytes(State state) {
-        Content content = state.content();
-        return content == null ? 0 : content.sizeBytes();
     }
 }

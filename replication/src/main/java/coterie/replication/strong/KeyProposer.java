@@ -1,6 +1,8 @@
 package coterie.replication.strong;
 
 import coterie.replication.api.Failure.ReplicaState;
+import coterie.replication.message.RegisterReply;
+import coterie.replication.message.RegisterRequest;
 import coterie.replication.register.Answer;
 import coterie.replication.register.Ballot;
 import coterie.replication.register.Electorate;
@@ -8,6 +10,7 @@ import coterie.replication.register.Outcome;
 import coterie.replication.register.Proposal;
 import coterie.replication.register.Proposer;
 import coterie.replication.register.Question;
+import coterie.replication.register.State;
 import coterie.replication.register.Wish;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.Event;
@@ -16,6 +19,7 @@ import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -129,6 +133,17 @@ final class KeyProposer implements Proposer.Port {
                         Latencies.MOST_SILENCE_NANOS,
                         () -> proposer.settle(proposal))
                 .start();
+    }
+
+    @Override
+    public void recall(Consumer<@Nullable State> listener) {
+        replica.answer(
+                new RegisterRequest.Ask(0, shard.epoch(), key, Question.Read.READ, 0),
+                reply ->
+                        listener.accept(
+                                reply instanceof RegisterReply.Said(_, _, Answer.Known known)
+                                        ? known.state()
+                                        : null));
     }
 
     /** Hears what the replicas say to one question. */

@@ -154,8 +154,7 @@ final class Learning {
         long bytes =
                 registers.stream()
                         .mapToLong(held ->
-                                (long) KeyCell.OVERHEAD_BYTES
-                                        + KeyCell.valueBytes(held.copy().state()))
+                                (long) KeyCell.OVERHEAD_BYTES + held.copy().state().valueBytes())
                         .sum();
         // A whole replica has nearly all of it, and the change may be what frees its full disk.
         CellUpdate<Boolean> copies =

@@ -5,9 +5,11 @@ import coterie.replication.register.Answer;
 import coterie.replication.register.Ballot;
 import coterie.replication.register.Electorate;
 import coterie.replication.register.Question;
+import coterie.replication.register.State;
 import coterie.replication.register.Wish;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.transaction.Cleanup;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.storage.CellListener;
@@ -40,9 +42,12 @@ final class RegisterRepair {
     private final ShardContext shard;
     private final StrongReplica replica;
     private final Proposers proposers;
+    private final Cleanup cleanup;
     private final Set<Key> underWay = new HashSet<>();
 
-    RegisterRepair(ShardContext shard, StrongReplica replica, Proposers proposers) {
+    RegisterRepair(
+            ShardContext shard, StrongReplica replica, Proposers proposers, Cleanup cleanup) {
+        this.cleanup = cleanup;
         this.shard = shard;
         this.replica = replica;
         this.proposers = proposers;
@@ -130,7 +135,7 @@ final class RegisterRepair {
                             .change(
                                     shard.rings().partitionOf(key),
                                     CellUpdate.of(
-                                            KeyCell.valueBytes(newest.state()),
+                                            newest.state().valueBytes(),
                                             false,
                                             cells ->
                                                     acceptors.change(cells, key, step).isPresent()),
@@ -175,5 +180,10 @@ final class RegisterRepair {
                         done.run();
                     }
                 });
+    }
+
+    /** Removes what a transaction has left in the register. */
+    void cleanUp(Key key, State state, Runnable done) {
+        cleanup.sweep(key, state, done);
     }
 }

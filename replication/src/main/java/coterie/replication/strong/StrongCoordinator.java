@@ -1,23 +1,19 @@
 package coterie.replication.strong;
 
-import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.message.RegisterReply;
 import coterie.replication.message.RegisterRequest;
 import coterie.replication.message.Reply;
 import coterie.replication.register.Outcome;
 import coterie.replication.register.Proposal;
-import coterie.replication.register.State;
-import coterie.replication.register.Version;
 import coterie.replication.register.Wish;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ForwardedRequests;
 import coterie.replication.shard.ShardContext;
-import coterie.ring.Key;
+import coterie.replication.transaction.Cleanup;
 import coterie.ring.NodeId;
-import coterie.storage.version.Content;
 import java.util.Deque;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -36,10 +32,12 @@ final class StrongCoordinator {
 
     private final ShardContext shard;
     private final Proposers proposers;
+    private final Cleanup cleanup;
     private final ReceiptArchive archive;
     private final ForwardedRequests forwarded;
 
-    StrongCoordinator(ShardContext shard, Proposers proposers) {
+    StrongCoordinator(ShardContext shard, Proposers proposers, Cleanup cleanup) {
+        this.cleanup = cleanup;
         this.shard = shard;
         this.proposers = proposers;
         this.archive = new ReceiptArchive(shard, proposers);
@@ -47,26 +45,19 @@ final class StrongCoordinator {
     }
 
     /** Carries out a client's request. */
-    void request(StrongRequest request, Consumer<StrongOutcome> client) {
+    void request(StrongRequest request, Consumer<RegisterOutcome> client) {
 
-        if (request.change() == null) {
+        if (request.isRead()) {
             read(request, request.fence() == null ? LOOKS : 1, client);
         } else {
-            propose(request, client.andThen(this::countIfUnknown));
-        }
-    }
-
-    private void countIfUnknown(StrongOutcome outcome) {
-        if (outcome instanceof Failure.QuorumNotMet missed
-                && missed.outcome() == Failure.Outcome.UNKNOWN) {
-            shard.happened(Event.STRONG_OUTCOME_UNKNOWN);
+            propose(request, client);
         }
     }
 
     /**
      * A round settles what the replicas cannot tell, and records a token that is new to the key.
      */
-    private void read(StrongRequest request, int looks, Consumer<StrongOutcome> listener) {
+    private void read(StrongRequest request, int looks, Consumer<RegisterOutcome> listener) {
         if (looks == 0) {
             shard.happened(Event.STRONG_READ_PROPOSED);
             propose(request, listener);
@@ -76,7 +67,7 @@ final class StrongCoordinator {
         Proposal proposal =
                 new Proposal(
                         new Wish.Read(request.fence()),
-                        outcome -> listener.accept(told(request.key(), outcome, Map.of())));
+                        outcome -> listener.accept(told(request, outcome, Map.of())));
         proposers.look(
                 request.key(),
                 proposal,
@@ -87,7 +78,7 @@ final class StrongCoordinator {
                 });
     }
 
-    private void propose(StrongRequest request, Consumer<StrongOutcome> listener) {
+    private void propose(StrongRequest request, Consumer<RegisterOutcome> listener) {
         Deque<NodeId> candidates = HandOver.candidates(shard, request.key());
         if (shard.self().equals(candidates.peek())) {
             proposeHere(request, listener);
@@ -98,7 +89,7 @@ final class StrongCoordinator {
 
     /** Proposes what another node was asked. A read may be answered twice, a change may not. */
     void handedOver(NodeId from, RegisterRequest.Propose request, Consumer<Reply> answer) {
-        if (request.change() == null) {
+        if (request.action() == null || request.action() instanceof StrongRequest.Inspect) {
             take(request, answer);
         } else {
             forwarded.once(from, request.id(), first -> take(request, first), answer);
@@ -114,7 +105,7 @@ final class StrongCoordinator {
             answer.accept(new Reply.Refused(request.id(), shard.epoch(), Reply.Reason.NOT_READY));
             return;
         }
-        Consumer<StrongOutcome> asker =
+        Consumer<RegisterOutcome> asker =
                 outcome ->
                         answer.accept(
                                 new RegisterReply.Settled(request.id(), shard.epoch(), outcome));
@@ -122,52 +113,31 @@ final class StrongCoordinator {
             long timeoutNanos = request.timeoutMillis() * 1_000_000L;
             proposeHere(
                     new StrongRequest(
-                            request.key(), request.change(), request.fence(), timeoutNanos),
+                            request.key(), request.action(), request.fence(), timeoutNanos),
                     shard.inFlight().counted(asker));
         }
     }
 
-    private void proposeHere(StrongRequest request, Consumer<StrongOutcome> listener) {
-        Key key = request.key();
-        StrongRequest.Change change = request.change();
+    private void proposeHere(StrongRequest request, Consumer<RegisterOutcome> listener) {
         KeyProposer.Listener telling =
-                (outcome, states) -> listener.accept(told(key, outcome, states));
-        if (change == null) {
-            proposers.propose(key, new Wish.Read(request.fence()), request.timeoutNanos(), telling);
-        } else if (change.requestId() == null) {
-            Wish write =
-                    new Wish.Write(
-                            proposers.nextVersion(),
-                            change.condition(),
-                            change.content(),
-                            request.fence());
-            proposers.propose(key, write, request.timeoutNanos(), telling);
+                (outcome, states) -> listener.accept(told(request, outcome, states));
+        cleanup.proposed(request);
+        if (request.action() instanceof StrongRequest.Change change && change.requestId() != null) {
+            new IdempotentWrite(shard, proposers, archive, request, change, telling).start();
         } else {
-            new IdempotentWrite(shard, proposers, archive, request, telling).start();
+            proposers.propose(
+                    request.key(),
+                    request.wish(proposers::nextVersion),
+                    request.timeoutNanos(),
+                    telling);
         }
     }
 
-    /** What a client is told of an outcome. */
-    private StrongOutcome told(Key key, Outcome outcome, Map<NodeId, ReplicaState> states) {
-        return switch (outcome) {
-            case Outcome.Found(State state) -> shown(state);
-            case Outcome.Written written -> new StrongOutcome.Changed(written.version());
-            case Outcome.ConditionFailed failed ->
-                    new StrongOutcome.ConditionFailed(failed.present());
-            case Outcome.Fenced fenced -> new StrongOutcome.Fenced(fenced.by());
-            case Outcome.IdInUse _ -> StrongOutcome.IdInUse.ID_IN_USE;
-            case Outcome.Unknown _ ->
-                    StrongKeySpace.notMet(shard, key, states, Failure.Outcome.UNKNOWN);
-            case Outcome.NotDone _, Outcome.AskArchive _ ->
-                    StrongKeySpace.notMet(shard, key, states, Failure.Outcome.NOTHING_DONE);
-        };
-    }
-
-    private static StrongOutcome shown(State state) {
-        Version version = state.version();
-        Content content = state.content();
-        return version == null || content == null
-                ? StrongOutcome.Absent.ABSENT
-                : new StrongOutcome.Found(version, content);
+    private RegisterOutcome told(
+            StrongRequest request, Outcome outcome, Map<NodeId, ReplicaState> states) {
+        return request.answer(
+                outcome,
+                shard.epoch(),
+                left -> StrongKeySpace.notMet(shard, request.key(), states, left));
     }
 }

@@ -1,8 +1,11 @@
 package coterie.replication.strong;
 
 import coterie.replication.api.Count;
+import coterie.replication.api.Failure;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumTerms;
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
 import coterie.replication.message.RegisterReply.Listed;
 import coterie.replication.message.RegisterRequest;
 import coterie.replication.message.RegisterRequest.ListRegisters;
@@ -15,6 +18,7 @@ import coterie.replication.register.PartitionState.Part;
 import coterie.replication.register.Register;
 import coterie.replication.request.KeySpace;
 import coterie.replication.shard.ShardContext;
+import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.PreferenceList;
 import coterie.storage.CellListing;
@@ -22,6 +26,10 @@ import coterie.storage.CellScan;
 import coterie.storage.Listing;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -31,8 +39,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Deleted keys are told, too: a replica that has missed the delete still holds the value, and
  * only the higher ballot of the tombstone says that it is gone.
+ *
+ * @param reader reads a key of this shard as a client would
  */
-record StrongListing(ShardContext shard, Upkeep upkeep) implements KeySpace<Listed> {
+record StrongListing(
+        ShardContext shard,
+        Upkeep upkeep,
+        BiConsumer<StrongRequest, Consumer<StrongOutcome>> reader)
+        implements KeySpace<Listed> {
 
     @Override
     public QuorumTerms terms() {
@@ -80,15 +94,54 @@ record StrongListing(ShardContext shard, Upkeep upkeep) implements KeySpace<List
             shard.engine()
                     .listCells(
                             new CellListing(listing, RegisterRequest.REGISTERS_BYTES),
-                            page -> listener.accept(reply(request, page)));
+                            page -> answer(request, page, listener));
         }
+    }
+
+    /**
+     * A key that a transaction creates or deletes is read, since only the record says whether it is
+     * there.
+     */
+    private void answer(
+            ListRegisters request, CellListing.@Nullable Page page, Consumer<Reply> listener) {
+        SortedMap<Integer, Key> held = new TreeMap<>();
+        Reply reply = reply(request, page, held);
+        if (held.isEmpty() || !(reply instanceof Listed listed)) {
+            listener.accept(reply);
+            return;
+        }
+        List<Listed.Entry> entries = new ArrayList<>(listed.entries());
+        List<Boolean> failed = new ArrayList<>();
+        held.forEach((at, key) ->
+                reader.accept(
+                        new StrongRequest(key, null, null, Proposers.BACKGROUND_NANOS),
+                        outcome -> {
+                            boolean isPresent = outcome instanceof StrongOutcome.Found;
+                            entries.set(
+                                    at,
+                                    new Listed.Entry(
+                                            key.bytes(), entries.get(at).ballot(), isPresent));
+                            failed.add(outcome instanceof Failure);
+                            if (failed.size() == held.size()) {
+                                listener.accept(
+                                        failed.contains(true)
+                                                ? refused(request, Reason.NOT_READY)
+                                                : new Listed(
+                                                        listed.id(),
+                                                        listed.epoch(),
+                                                        entries,
+                                                        listed.hasMore()));
+                            }
+                        }));
     }
 
     private Reply refused(ListRegisters request, Reason reason) {
         return new Reply.Refused(request.id(), shard.epoch(), reason);
     }
 
-    private Reply reply(ListRegisters request, CellListing.@Nullable Page page) {
+    /** Notes in {@code held} the places of the keys whose presence depends on an intent. */
+    private Reply reply(
+            ListRegisters request, CellListing.@Nullable Page page, Map<Integer, Key> held) {
         if (page == null) {
             return refused(request, Reason.OVERLOADED);
         }
@@ -108,6 +161,11 @@ record StrongListing(ShardContext shard, Upkeep upkeep) implements KeySpace<List
             }
             Register register = cell.register();
             boolean isGone = !cell.isOf(partition);
+            if (!isGone
+                    && register.state().isPresent()
+                            != register.state().resolved(true).isPresent()) {
+                held.put(entries.size(), entry.key());
+            }
             entries.add(
                     new Listed.Entry(
                             entry.key().bytes(),

@@ -64,7 +64,7 @@ final class StrongReplica {
         } else {
             int bytes =
                     request.question() instanceof Question.Accept accept
-                            ? KeyCell.valueBytes(accept.state())
+                            ? accept.state().valueBytes()
                             : 0;
             change(request, bytes, bytes == 0, listener);
         }

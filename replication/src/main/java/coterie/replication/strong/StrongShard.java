@@ -3,13 +3,20 @@ package coterie.replication.strong;
 import coterie.replication.api.Failure;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
+import coterie.replication.api.RegisterOutcome;
+import coterie.replication.api.SnapshotOutcome;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.StrongStatus;
+import coterie.replication.api.TransactionOutcome;
+import coterie.replication.api.TransactionRequest;
 import coterie.replication.message.RegisterRequest;
 import coterie.replication.message.Reply;
 import coterie.replication.request.ListOperation;
+import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.transaction.Site;
+import coterie.replication.transaction.Transactions;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -28,6 +35,7 @@ public final class StrongShard {
     private final StrongReplica replica;
     private final Proposers proposers;
     private final StrongCoordinator coordinator;
+    private final Transactions transactions;
     private final StrongListing listing;
     private final StrongPartitions partitions;
     private final RegisterSource source;
@@ -42,22 +50,73 @@ public final class StrongShard {
         this.shard = shard;
         this.replica = new StrongReplica(shard, upkeep);
         this.proposers = new Proposers(shard, replica);
-        this.coordinator = new StrongCoordinator(shard, proposers);
-        this.listing = new StrongListing(shard, upkeep);
+        this.transactions =
+                new Transactions(
+                        new Site(shard.environment(), shard::happened, shard::step),
+                        proposers::nextVersion);
+        this.coordinator = new StrongCoordinator(shard, proposers, transactions.cleanup());
+        this.listing = new StrongListing(shard, upkeep, this::carryOut);
         this.partitions = new StrongPartitions(shard, all, this::ready);
         this.source = new RegisterSource(shard, partitions, upkeep);
-        this.repair = new RegisterRepair(shard, replica, proposers);
+        this.repair = new RegisterRepair(shard, replica, proposers, transactions.cleanup());
         this.sweeps = new Sweeps(shard, all, partitions, repair);
     }
 
-    /** Carries out a client's request. */
+    /** Carries out a client's request to one key. */
     public void request(StrongRequest request, Consumer<StrongOutcome> listener) {
         if (shard.inFlight().admit(listener)) {
-            Consumer<StrongOutcome> client = shard.inFlight().counted(listener);
-            awaitCopies(
-                    request.timeoutNanos(),
-                    client,
-                    left -> coordinator.request(request.within(left), client));
+            Consumer<StrongOutcome> client =
+                    shard.inFlight()
+                            .counted(
+                                    request.isRead()
+                                            ? listener
+                                            : listener.andThen(this::countIfUnknown));
+            carryOut(request, client);
+        }
+    }
+
+    private void carryOut(StrongRequest request, Consumer<StrongOutcome> listener) {
+        long deadline = shard.environment().nanos() + request.timeoutNanos();
+        step(
+                request,
+                outcome -> {
+                    switch (outcome) {
+                        case StrongOutcome ended -> listener.accept(ended);
+                        case RegisterOutcome.Seen held -> {
+                            long left = Math.max(0, deadline - shard.environment().nanos());
+                            transactions.resume(request.within(left), held, listener);
+                        }
+                    }
+                });
+    }
+
+    private void countIfUnknown(StrongOutcome outcome) {
+        if (outcome instanceof Failure.Contended
+                || (outcome instanceof Failure.QuorumNotMet missed
+                        && missed.outcome() == Failure.Outcome.UNKNOWN)) {
+            shard.happened(Event.STRONG_OUTCOME_UNKNOWN);
+        }
+    }
+
+    /** Asks one register, for a request that some shard has admitted already. */
+    public void step(StrongRequest request, Consumer<RegisterOutcome> listener) {
+        awaitCopies(
+                request.timeoutNanos(),
+                listener,
+                left -> coordinator.request(request.within(left), listener));
+    }
+
+    /** Coordinates a client's transaction. */
+    public void transact(TransactionRequest request, Consumer<TransactionOutcome> listener) {
+        if (shard.inFlight().admit(listener)) {
+            transactions.transact(request, shard.inFlight().counted(listener));
+        }
+    }
+
+    /** Reads several keys at one moment. */
+    public void snapshot(List<Key> keys, long timeoutNanos, Consumer<SnapshotOutcome> listener) {
+        if (shard.inFlight().admit(listener)) {
+            transactions.snapshot(keys, timeoutNanos, shard.inFlight().counted(listener));
         }
     }
 

@@ -10,6 +10,7 @@ import coterie.replication.register.Question;
 import coterie.replication.register.Register;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.transaction.Cleanup;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -116,7 +117,13 @@ final class Sweep {
     private void judge(Key key, KeyCell cell, List<Key> useless, SortedMap<Key, Ballot> ballots) {
         Register register = cell.register();
         boolean isTombstone = register.state().mayBeForgotten();
-        isClean &= !isTombstone;
+        boolean isUnfinished = Cleanup.isUnfinished(key, register.state());
+        isClean &= !isTombstone && !isUnfinished;
+        if (isUnfinished && cell.ageMillis(shard) >= Cleanup.LEFT_MILLIS) {
+            tasks++;
+            long _ = shard.budget().spendOnWrite(0);
+            repair.cleanUp(key, register.state(), this::done);
+        }
         if (register.ballot().equals(Ballot.NONE)) {
             if (cell.isOld(shard)) {
                 useless.add(key);

@@ -140,7 +140,7 @@ final class LockWorld {
 
     private StrongOutcome apply(StrongRequest request) {
         StrongOutcome.Found present = values.get(request.key());
-        StrongRequest.Change change = request.change();
+        StrongRequest.Change change = (StrongRequest.Change) request.action();
         if (change == null) {
             return present == null ? StrongOutcome.Absent.ABSENT : present;
         }

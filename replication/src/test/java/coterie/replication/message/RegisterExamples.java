@@ -1,12 +1,15 @@
 package coterie.replication.message;
 
 import coterie.replication.api.Failure;
+import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
 import coterie.replication.api.StrongRequest.Change;
 import coterie.replication.register.Answer;
 import coterie.replication.register.Ballot;
 import coterie.replication.register.Condition;
 import coterie.replication.register.Fence;
+import coterie.replication.register.Intent;
 import coterie.replication.register.Memory;
 import coterie.replication.register.Question;
 import coterie.replication.register.Receipts;
@@ -18,6 +21,7 @@ import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.property.Gen;
 import coterie.storage.version.Content;
+import coterie.storage.version.Tombstone;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -78,7 +82,15 @@ final class RegisterExamples {
                 maybe(random),
                 fence(random),
                 new Memory(runs, ballot(random)),
-                random.nextBoolean() ? Receipts.NONE : receipts(random));
+                random.nextBoolean() ? Receipts.NONE : receipts(random),
+                random.nextBoolean() ? null : intent(random));
+    }
+
+    private static Intent intent(SplittableGenerator random) {
+        return new Intent(
+                LOCKS.from(random),
+                version(random),
+                random.nextInt(3) == 0 ? Tombstone.TOMBSTONE : maybe(random));
     }
 
     private static Receipts receipts(SplittableGenerator random) {
@@ -114,7 +126,7 @@ final class RegisterExamples {
         };
     }
 
-    private static @Nullable Change change(SplittableGenerator random) {
+    private static StrongRequest.@Nullable Action action(SplittableGenerator random) {
         Condition condition =
                 switch (random.nextInt(4)) {
                     case 0 -> Condition.Always.ALWAYS;
@@ -123,11 +135,18 @@ final class RegisterExamples {
                     default -> null;
                 };
         String id = random.nextBoolean() ? LOCKS.from(random) : null;
-        return condition == null ? null : new Change(condition, maybe(random), id);
+        if (condition == null) {
+            return random.nextBoolean() ? null : StrongRequest.Inspect.INSPECT;
+        }
+        return switch (random.nextInt(3)) {
+            case 0 -> new StrongRequest.Intend(intent(random), condition);
+            case 1 -> new StrongRequest.Resolve(version(random), random.nextBoolean());
+            default -> new Change(condition, maybe(random), id);
+        };
     }
 
-    private static StrongOutcome outcome(SplittableGenerator random) {
-        return switch (random.nextInt(6)) {
+    private static RegisterOutcome outcome(SplittableGenerator random) {
+        return switch (random.nextInt(8)) {
             case 0 -> new StrongOutcome.Found(version(random), content(random));
             case 1 ->
                     random.nextBoolean()
@@ -138,6 +157,8 @@ final class RegisterExamples {
                     new StrongOutcome.ConditionFailed(
                             random.nextBoolean() ? version(random) : null);
             case 4 -> new StrongOutcome.Fenced(new Fence(LOCKS.from(random), positive(random)));
+            case 5 -> new RegisterOutcome.Seen(state(random), new Epoch(1 + random.nextInt(1_000)));
+            case 6 -> new Failure.Contended(KEYS.from(random));
             default -> new Failure.QuorumNotMet(2, 1, List.of(), Failure.Outcome.NOTHING_DONE);
         };
     }
@@ -198,7 +219,7 @@ final class RegisterExamples {
                             id,
                             epoch,
                             KEYS.from(random),
-                            change(random),
+                            action(random),
                             fence(random),
                             timeoutMillis);
             case 2 -> new RegisterReply.Said(id, epoch, answer(random));

@@ -4,12 +4,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
 import coterie.replication.api.StrongRequest.Change;
 import coterie.replication.register.Answer;
 import coterie.replication.register.Ballot;
 import coterie.replication.register.Condition;
 import coterie.replication.register.Fence;
+import coterie.replication.register.Intent;
 import coterie.replication.register.Memory;
 import coterie.replication.register.Question;
 import coterie.replication.register.Receipts;
@@ -97,7 +100,7 @@ class RegisterLayoutTest {
                 new RegisterRequest.Propose(0x102, EPOCH, KEY, change, FENCE, 1_000),
                 "21"
                         + (HEAD + KEY_BYTES + "000003e8")
-                        + ("03" + VERSION_BYTES + CONTENT_BYTES + "0169" + FENCE_BYTES));
+                        + ("0103" + VERSION_BYTES + CONTENT_BYTES + "0169" + FENCE_BYTES));
         assertLayout(
                 new RegisterRequest.Propose(0x102, EPOCH, KEY, null, null, 1_000),
                 "21" + HEAD + KEY_BYTES + "000003e8" + "00" + "00");
@@ -157,12 +160,35 @@ class RegisterLayoutTest {
                         CONTENT,
                         FENCE,
                         STATE.memory(),
-                        new Receipts(List.of(receipt), BALLOT));
+                        new Receipts(List.of(receipt), BALLOT),
+                        null);
         String id = "0000000000000001" + "0000000000000002" + "0000000000000003";
         assertLayout(
                 new RegisterReply.Said(0x102, EPOCH, new Answer.Known(BALLOT, true, true, state)),
                 ("b0" + HEAD + "0003" + BALLOT_BYTES)
                         + ("05" + STATE_BYTES.substring(2))
                         + (BALLOT_BYTES + "01" + "03" + id + BALLOT_BYTES + VERSION_BYTES));
+    }
+
+    @Test
+    void layOutTheStepsOfTransactions() {
+        Intent intent = new Intent("i", VERSION, CONTENT);
+        String intentBytes = "0169" + VERSION_BYTES + "01" + CONTENT_BYTES;
+        Map<StrongRequest.Action, String> steps =
+                Map.of(
+                        new StrongRequest.Intend(intent, Condition.Absent.ABSENT),
+                        "02" + intentBytes + "02",
+                        new StrongRequest.Resolve(VERSION, true),
+                        "03" + VERSION_BYTES + "01",
+                        StrongRequest.Inspect.INSPECT,
+                        "04");
+        steps.forEach((step, bytes) ->
+                assertLayout(
+                        new RegisterRequest.Propose(0x102, EPOCH, KEY, step, null, 1_000),
+                        "21" + HEAD + KEY_BYTES + "000003e8" + bytes + "00"));
+        State held = new State(VERSION, CONTENT, FENCE, STATE.memory(), Receipts.NONE, intent);
+        assertLayout(
+                new RegisterReply.Settled(0x102, EPOCH, new RegisterOutcome.Seen(held, EPOCH)),
+                "b1" + HEAD + "07" + "09" + STATE_BYTES.substring(2) + intentBytes + "05");
     }
 }

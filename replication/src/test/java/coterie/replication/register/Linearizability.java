@@ -1,24 +1,12 @@
 package coterie.replication.register;
 
-import java.util.ArrayDeque;
-import java.util.BitSet;
-import java.util.Comparator;
-import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Whether the requests to one register can be put in an order that explains all answers, each
- * between its beginning and its end (Wing and Gong 1993, with Lowe's memory of what was tried).
- *
- * <p>A write of unknown outcome may stand anywhere after its beginning, or nowhere. The search is
- * exponential in how many requests overlap, and fails after {@value #MOST_TRIED} states.
- */
+/** Whether {@link OrderSearch} finds an order that explains the answers of one register. */
 public final class Linearizability {
-
-    private static final int MOST_TRIED = 2_000_000;
 
     /** What a request was shown that was refused for its token. */
     public static final long FENCED = -1;
@@ -70,7 +58,7 @@ public final class Linearizability {
      */
     public record Ended(long at, boolean succeeded, long shown) {}
 
-    private record Tried(BitSet done, long value, long token) {}
+    private record Holding(long value, long token) {}
 
     private Linearizability() {}
 
@@ -86,32 +74,15 @@ public final class Linearizability {
             }
         }
         long leastFenced = fenced;
-        List<Request> requests =
+        List<OrderSearch.Step<Holding>> steps =
                 history.stream()
                         .filter(one ->
                                 one.wanted() instanceof Wanted.Touch
                                         ? one.token() > leastFenced
                                         : mayMatter(one, seen))
-                        .sorted(Comparator.comparingLong(Request::began))
+                        .map(Linearizability::step)
                         .toList();
-        Set<Tried> tried = new HashSet<>();
-        Deque<Tried> open = new ArrayDeque<>();
-        open.push(new Tried(new BitSet(), 0, 0));
-        while (!open.isEmpty()) {
-            Tried next = open.pop();
-            long firstEnd = firstEnd(requests, next.done());
-            if (firstEnd == Long.MAX_VALUE) {
-                return true;
-            }
-            if (tried.size() == MOST_TRIED) {
-                throw new IllegalArgumentException(
-                        "too many of " + requests.size() + " requests overlap");
-            }
-            if (tried.add(next)) {
-                goOn(requests, next, firstEnd, open);
-            }
-        }
-        return false;
+        return OrderSearch.finds(steps, new Holding(0, 0));
     }
 
     private static boolean isFenced(Request request) {
@@ -129,38 +100,23 @@ public final class Linearizability {
                 || (request.write() != 0 && seen.contains(request.write()));
     }
 
-    /** When the first of the answered requests that have no place yet ended. */
-    private static long firstEnd(List<Request> requests, BitSet done) {
-        long first = Long.MAX_VALUE;
-        for (int i = done.nextClearBit(0);
-                i < requests.size() && requests.get(i).began() <= first;
-                i = done.nextClearBit(i + 1)) {
-            Ended ended = requests.get(i).ended();
-            first = ended == null ? first : Math.min(first, ended.at());
-        }
-        return first;
+    private static OrderSearch.Step<Holding> step(Request request) {
+        Ended ended = request.ended();
+        // Deletes of unknown outcome with one token are alike.
+        boolean hasLikes = ended == null && request.wanted() instanceof Wanted.Delete;
+        return new OrderSearch.Step<>(
+                request.began(),
+                ended == null ? OrderSearch.NEVER : ended.at(),
+                before -> effect(request, before),
+                hasLikes ? request.token() : null);
     }
 
-    private static void goOn(
-            List<Request> requests, Tried tried, long firstEnd, Deque<Tried> open) {
-        // Deletes of unknown outcome with one token are alike, so only the oldest is tried.
-        Set<Long> deletes = new HashSet<>();
-        for (int i = tried.done().nextClearBit(0);
-                i < requests.size() && requests.get(i).began() <= firstEnd;
-                i = tried.done().nextClearBit(i + 1)) {
-            Request request = requests.get(i);
-            boolean isAlike =
-                    request.ended() == null
-                            && request.wanted() instanceof Wanted.Delete
-                            && !deletes.add(request.token());
-            boolean isLower = request.token() != 0 && request.token() < tried.token();
-            long after = isLower ? tried.value() : after(request, tried.value());
-            if (!isAlike && after >= 0 && isLower == isFenced(request)) {
-                BitSet done = (BitSet) tried.done().clone();
-                done.set(i);
-                open.push(new Tried(done, after, Math.max(tried.token(), request.token())));
-            }
-        }
+    private static @Nullable Holding effect(Request request, Holding before) {
+        boolean isLower = request.token() != 0 && request.token() < before.token();
+        long after = isLower ? before.value() : after(request, before.value());
+        return after >= 0 && isLower == isFenced(request)
+                ? new Holding(after, Math.max(before.token(), request.token()))
+                : null;
     }
 
     /**

@@ -60,6 +60,15 @@ final class ClientRequest {
         };
     }
 
+    /** Runs the task if the process dies before it has answered. */
+    void ifNeverAnswered(Runnable task) {
+        process.onDeath(() -> {
+            if (!answered) {
+                task.run();
+            }
+        });
+    }
+
     /** The time runs from when the node takes the request, which it cannot while it stalls. */
     boolean isLate() {
         long taken = Math.max(sinceNanos, process.stalledUntilNanos());

@@ -41,7 +41,7 @@ class CoverageTest {
 
     /** {@link StrongKeysSimulationTest} sees to it. */
     static final Set<Event> OF_STRONG_KEYS =
-            EnumSet.range(Event.STRONG_ROUND, Event.STRONG_RECEIPTS_ARCHIVED);
+            EnumSet.range(Event.STRONG_ROUND, Event.SNAPSHOT_HELD_KEYS);
 
     /** Cannot come of a correct history: the faults see it. */
     private static final Set<Event> SEEN_WITH_FAULTS = EnumSet.of(Event.REPLICAS_DIVERGED);

@@ -188,7 +188,8 @@ final class Judge {
                         Failure.StorageFull _,
                         Failure.NotReady _,
                         Failure.NoLease _,
-                        Failure.UnknownMember _ ->
+                        Failure.UnknownMember _,
+                        Failure.Contended _ ->
                         nothingDone(outcome);
             }
             return null;

@@ -88,20 +88,17 @@ final class StrongClients {
         NodeProcess process = cluster.servers().get(random.nextInt(cluster.servers().size()));
         ClientRequest request =
                 new ClientRequest(cluster, process, key + " " + asked.change(), timeoutNanos);
-        boolean[] isOver = {false};
+
         process.node()
+                .strongKeys()
                 .strong(
                         new StrongRequest(key, asked.change(), null, timeoutNanos),
                         request.answer(outcome -> {
                             history(key).heard(asked, outcome, now());
-                            isOver[0] = true;
+
                             done.accept(!(outcome instanceof Failure));
                         }));
-        process.onDeath(() -> {
-            if (!isOver[0]) {
-                done.accept(false);
-            }
-        });
+        request.ifNeverAnswered(() -> done.accept(false));
     }
 
     private long now() {

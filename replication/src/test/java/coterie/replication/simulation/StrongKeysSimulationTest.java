@@ -11,7 +11,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Strong keys stay linearizable while everything befalls the cluster that befalls ordinary ones.
+ * Strong keys stay linearizable, and their transactions strictly serializable, while everything
+ * befalls the cluster that befalls ordinary ones.
  */
 class StrongKeysSimulationTest {
 
@@ -29,6 +30,7 @@ class StrongKeysSimulationTest {
         List<String> wrong = new ArrayList<>();
         long answered = 0;
         long losses = 0;
+        long committed = 0;
         for (long seed = first; seed <= last; seed++) {
             List<StrongPlot> plots = new ArrayList<>();
             seen.addAll(run(seed, plots).marks().keySet());
@@ -37,10 +39,12 @@ class StrongKeysSimulationTest {
                 wrong.add("seed " + seed + ": " + one);
             }
             answered += plot.answered();
+            committed += plot.committed();
             losses += plot.hasAcceptedLoss() ? 1 : 0;
         }
         assertThat(wrong).isEmpty();
         assertThat(answered).isGreaterThan(50 * (last - first));
+        assertThat(committed).isGreaterThan(5 * (last - first));
         assertThat(losses)
                 .as("runs in which a loss was accepted")
                 .isLessThanOrEqualTo(1 + (last - first) / 8);

@@ -2,6 +2,7 @@ package coterie.replication.simulation;
 
 import coterie.replication.agreed.Command;
 import coterie.replication.api.StrongStatus;
+import coterie.replication.transaction.Workload;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -13,11 +14,13 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A run with strong keys: their clients, damage to their cells, and an operator who accepts a loss
- * that lasts once all trouble is over. In the end every key has to answer.
+ * A run with strong keys: their clients and those of transactions, damage to their cells, and an
+ * operator who accepts a loss that lasts once all trouble is over. In the end every key has to
+ * answer.
  */
 final class StrongPlot {
 
@@ -31,6 +34,7 @@ final class StrongPlot {
     private final Cluster cluster;
     private final SplittableRandom random;
     private final StrongClients clients;
+    private final TransactionClients transactions;
     private final Set<NodeId> damaged = new TreeSet<>();
     private @Nullable List<String> beforeLoss;
     private int lossTurns;
@@ -39,11 +43,13 @@ final class StrongPlot {
         this.cluster = cluster;
         this.random = new SplittableRandom(cluster.scenario().seed());
         this.clients = new StrongClients(cluster, random.split());
+        this.transactions = new TransactionClients(cluster, random.split());
     }
 
     void start() {
         cluster.beginStrongKeys();
         clients.start();
+        transactions.start();
         turn();
     }
 
@@ -65,7 +71,8 @@ final class StrongPlot {
 
     private void damage() {
         Machine machine = cluster.machines().get(random.nextInt(cluster.machines().size()));
-        Key key = clients.keys().get(random.nextInt(clients.keys().size()));
+        List<Key> keys = random.nextInt(5) == 0 ? Workload.KEYS : clients.keys();
+        Key key = keys.get(random.nextInt(keys.size()));
         PartitionId partition = cluster.partitioner().of(key);
         byte[] row =
                 random.nextInt(20) == 0
@@ -82,7 +89,7 @@ final class StrongPlot {
         lossTurns = status.lostPartitions() + status.unrepairedKeys() > 0 ? lossTurns + 1 : 0;
         if (lossTurns >= PATIENCE_TURNS) {
             lossTurns = 0;
-            beforeLoss = beforeLoss == null ? clients.violations() : beforeLoss;
+            beforeLoss = beforeLoss == null ? violations() : beforeLoss;
             cluster.servers()
                     .getFirst()
                     .node()
@@ -95,7 +102,7 @@ final class StrongPlot {
 
     private StrongStatus status() {
         return cluster.servers().stream()
-                .map(one -> one.node().strongStatus())
+                .map(one -> one.node().strongKeys().strongStatus())
                 .reduce(StrongStatus.NONE, StrongStatus::plus);
     }
 
@@ -116,13 +123,10 @@ final class StrongPlot {
     /** Reads all keys once the ring has come to rest, and says what is wrong. */
     List<String> finish() {
         Set<Key> unread = new TreeSet<>(clients.keys());
+        unread.addAll(Workload.KEYS);
         for (int turn = 0; turn < LAST_TURNS && !(unread.isEmpty() && isAtRest()); turn++) {
             if (isAtRest()) {
-                unread.forEach(key ->
-                        clients.read(
-                                key,
-                                isAnswered ->
-                                        unread.removeIf(one -> isAnswered && one.equals(key))));
+                read(unread);
             }
             long until = cluster.schedule().now() + TURN_NANOS;
             while (cluster.schedule().step(until)) {}
@@ -143,7 +147,30 @@ final class StrongPlot {
         if (hasAcceptedLoss() && damaged.size() < 2 && cluster.leastReplicas() > 2) {
             wrong.add("a loss had to be accepted, though only " + damaged + " lost something");
         }
-        wrong.addAll(beforeLoss == null ? clients.violations() : beforeLoss);
+        wrong.addAll(beforeLoss == null ? violations() : beforeLoss);
         return wrong;
+    }
+
+    private void read(Set<Key> unread) {
+        for (Key key : clients.keys()) {
+            if (unread.contains(key)) {
+                clients.read(
+                        key, isAnswered -> unread.removeIf(one -> isAnswered && one.equals(key)));
+            }
+        }
+        if (unread.containsAll(Workload.KEYS)) {
+            transactions.read(isAnswered ->
+                    unread.removeIf(one -> isAnswered && Workload.KEYS.contains(one)));
+        }
+    }
+
+    private List<String> violations() {
+        return Stream.concat(
+                        clients.violations().stream(), transactions.history().violations().stream())
+                .toList();
+    }
+
+    long committed() {
+        return transactions.history().committed();
     }
 }

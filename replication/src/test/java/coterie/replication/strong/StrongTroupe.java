@@ -77,6 +77,7 @@ final class StrongTroupe {
             Troupe troupe, String node, String key, @Nullable Change change) {
         List<StrongOutcome> outcomes = new ArrayList<>();
         troupe.node(node)
+                .strongKeys()
                 .strong(new StrongRequest(key(key), change, null, TIMEOUT_NANOS), outcomes::add);
         return outcomes;
     }
@@ -133,6 +134,7 @@ final class StrongTroupe {
             Troupe troupe, String node, String prefix, int limit, byte @Nullable [] after) {
         List<ListOutcome> outcomes = new ArrayList<>();
         troupe.node(node)
+                .strongKeys()
                 .listStrong(
                         new ListRequest("b", prefix.getBytes(UTF_8), after, limit, TIMEOUT_NANOS),
                         outcomes::add);

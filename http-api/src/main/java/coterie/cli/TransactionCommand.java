@@ -1,0 +1,117 @@
+package coterie.cli;
+
+import coterie.config.FileProblem;
+import coterie.http.ProblemCode;
+import coterie.replication.api.TransactionRequest;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+@Command(
+        name = "transaction",
+        description = {
+            "Changes several strong keys, all or none, and prints their new version.",
+            "It sends the transaction up to three times while the outcome is unknown."
+        },
+        footer = "coterie transaction transfer.json --id transfer-4711",
+        mixinStandardHelpOptions = true)
+final class TransactionCommand implements Subcommand {
+
+    private static final int SENDINGS = 3;
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec command;
+
+    @Mixin private final ClientOptions client = new ClientOptions();
+
+    @Option(
+            names = "--id",
+            paramLabel = "ID",
+            description =
+                    "under which it takes effect once, for 10 minutes (default: a random one)")
+    private @Nullable String id;
+
+    @Option(
+            names = "--fence",
+            paramLabel = "NAME=TOKEN",
+            description = "a lock's token, as 'coterie lock' gives it in COTERIE_FENCE")
+    private @Nullable String fence;
+
+    @Option(
+            names = "--timeout-ms",
+            paramLabel = "MS",
+            description = "the time of each sending: 1 to 60000 (default: 5000)")
+    private @Nullable String timeoutMs;
+
+    @Parameters(
+            index = "0",
+            paramLabel = "FILE",
+            description = "the transaction in JSON; - reads it from standard input")
+    private String file = "";
+
+    @Override
+    public Integer call() {
+        String name = id == null ? UUID.randomUUID().toString() : id;
+        String target = "/v1/transactions/" + KeyParameters.encoded(name);
+        Map<String, String> headers = new HashMap<>(Map.of("Content-Type", "application/json"));
+        ClientOptions.Consistency.put(headers, "Coterie-Fence", fence);
+        ClientOptions.Consistency.put(headers, "Coterie-Timeout-Ms", timeoutMs);
+        ApiClient api = client.client();
+        byte[] body = body();
+        String trouble = "";
+        for (int sent = 0; sent < SENDINGS; sent++) {
+            try {
+                ApiClient.Answer answer = api.request("PUT", target, headers, body);
+                if (isFinal(answer.status())) {
+                    System.out.println(
+                            KeyPages.parse(answer.successful().body()).path("version").asText());
+                    return ExitStatus.DONE.code();
+                }
+                trouble = String.valueOf(ProblemException.of(answer).getMessage());
+            } catch (UnreachableException e) {
+                trouble = "unreachable: " + e.getMessage();
+            }
+        }
+        throw new ProblemException(
+                trouble
+                        + "\nThe outcome is unknown. Run this again within 10 minutes with --id "
+                        + name);
+    }
+
+    /** A node that is overloaded or fails says nothing of an earlier sending. */
+    private static boolean isFinal(int status) {
+        return status < ProblemCode.OVERLOADED.status();
+    }
+
+    private byte[] body() {
+        try (InputStream in = file.equals("-") ? System.in : Files.newInputStream(Path.of(file))) {
+            byte[] body =
+                    new FileText(in).ahead().readNBytes(TransactionRequest.MAX_DOCUMENT_BYTES + 1);
+            if (body.length > TransactionRequest.MAX_DOCUMENT_BYTES) {
+                throw new ProblemException(
+                        "value-too-large: "
+                                + file
+                                + " has more than "
+                                + TransactionRequest.MAX_DOCUMENT_BYTES
+                                + " bytes");
+            }
+            return body;
+        } catch (IOException e) {
+            throw new ParameterException(
+                    command.commandLine(), "cannot read " + file + ": " + FileProblem.reason(e), e);
+        }
+    }
+}

@@ -1,0 +1,47 @@
+package coterie.http;
+
+import coterie.replication.api.Failure;
+import coterie.replication.lock.GivenTokens;
+import coterie.replication.register.Fence;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets a request to strong keys begin once its loop can bear it and its lock is known to have given
+ * its token.
+ */
+record StrongAdmission(AdmissionControl admission, GivenTokens tokens) {
+
+    /**
+     * As {@link AdmissionControl#enter}; {@code begin} may be called on any thread.
+     *
+     * @param failed hears why the lock could not be read
+     */
+    void enter(
+            Exchange exchange,
+            long timeoutNanos,
+            @Nullable BodyReader body,
+            @Nullable Fence fence,
+            Consumer<Failure> failed,
+            LongConsumer begin) {
+        if (fence == null) {
+            admission.enter(exchange, timeoutNanos, body, begin);
+            return;
+        }
+        long deadline = System.nanoTime() + timeoutNanos;
+        LongConsumer found =
+                newest -> {
+                    if (newest > 0 && newest >= fence.token()) {
+                        begin.accept(Math.max(1, deadline - System.nanoTime()));
+                    } else {
+                        BodyReader.releaseIfAny(body);
+                        Problem unknown =
+                                LockRoutes.unknownToken(fence.lock(), fence.token(), newest);
+                        exchange.onLoop(() -> exchange.problem(unknown));
+                    }
+                };
+        admission.enter(
+                exchange, timeoutNanos, body, left -> tokens.newest(fence, left, found, failed));
+    }
+}

@@ -1,0 +1,16 @@
+package coterie.replication.api;
+
+import coterie.replication.register.State;
+import coterie.ring.Epoch;
+
+/** What a strong key's register answers, before anybody has looked up what its intent means. */
+public sealed interface RegisterOutcome permits StrongOutcome, RegisterOutcome.Seen {
+
+    /**
+     * The register was inspected, or an intent is in the way. Nothing was changed.
+     *
+     * @param state with its values where the request was a read
+     * @param epoch in which its replicas answered
+     */
+    record Seen(State state, Epoch epoch) implements RegisterOutcome {}
+}

@@ -1,0 +1,137 @@
+package coterie.replication.transaction;
+
+import coterie.replication.api.StrongRequest;
+import coterie.replication.register.State;
+import coterie.replication.register.Version;
+import coterie.replication.shard.Environment;
+import coterie.replication.transaction.RecordKey.Stored;
+import coterie.ring.Key;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Removes the intents of ended tries, and then lets their records expire. The coordinator asks for
+ * that at once, the record's proposer after a while, and a sweep if both have died.
+ */
+public final class Cleanup {
+
+    /** After so long without a change, a record or an intent counts as left behind. */
+    public static final long LEFT_MILLIS = 10_000;
+
+    private static final long TIMEOUT_NANOS = 10_000_000_000L;
+
+    /** So many run at once; a sweep finds the others. */
+    private static final int MOST_RUNNING = 1_024;
+
+    private final Site site;
+    private final Map<Key, Environment.Timer> watched = new HashMap<>();
+    private int running;
+
+    Cleanup(Site site) {
+        this.site = site;
+    }
+
+    /** This node proposes the request. If it writes a record, that is watched until it is clean. */
+    public void proposed(StrongRequest request) {
+        Key key = request.key();
+        if (isRecord(key) && request.action() instanceof StrongRequest.Change change) {
+            Environment.Timer before = watched.remove(key);
+            if (before != null) {
+                before.cancel();
+            }
+            if (!Objects.requireNonNull(change.content()).contentType().equals(State.EXPIRING)) {
+                watched.put(
+                        key,
+                        site.environment()
+                                .after(
+                                        LEFT_MILLIS * 1_000_000,
+                                        () -> {
+                                            watched.remove(key);
+                                            abandon(key, _ -> true, () -> {});
+                                        }));
+            }
+        }
+    }
+
+    private static boolean isRecord(Key key) {
+        return key.bucket().equals(TransactionRecord.BUCKET);
+    }
+
+    /** Whether a register holds something of a transaction that is not cleaned up. */
+    public static boolean isUnfinished(Key key, State state) {
+        return state.intent() != null || (isRecord(key) && !state.mayBeForgotten());
+    }
+
+    /** Cleans up such a register; {@code done} runs whether that succeeds or not. */
+    public void sweep(Key key, State state, Runnable done) {
+        if (isRecord(key)) {
+            abandon(key, _ -> true, done);
+        } else {
+            run(done, (task, over) -> new Intents(task).remove(key, state, over));
+        }
+    }
+
+    /**
+     * Cleans up after the record's try if it is one of these, and aborts it first if it is open.
+     */
+    void abandon(Key key, Predicate<Version> tries, Runnable done) {
+        run(
+                done,
+                (task, over) -> {
+                    RecordKey recordKey = new RecordKey(task, key);
+                    recordKey.read(stored -> {
+                        if (stored != null && tries.test(stored.record().attempt())) {
+                            recordKey.awaitEnd(
+                                    stored.record().attempt(),
+                                    0,
+                                    ended -> finish(recordKey, ended, over));
+                        } else {
+                            over.run();
+                        }
+                    });
+                });
+    }
+
+    /** Cleans up after a try that has ended. */
+    void finish(Key key, Stored ended) {
+        run(() -> {}, (task, over) -> finish(new RecordKey(task, key), ended, over));
+    }
+
+    private static void finish(RecordKey key, @Nullable Stored stored, Runnable over) {
+        if (stored == null || stored.record().isOpen() || stored.record().keys().isEmpty()) {
+            over.run();
+            return;
+        }
+        TransactionRecord ended = stored.record();
+        new Intents(key.task())
+                .removeAll(
+                        ended,
+                        () ->
+                                key.replace(
+                                        stored, ended.cleaned(), _ -> over.run(), _ -> over.run()));
+    }
+
+    private void run(Runnable done, BiConsumer<Task, Runnable> work) {
+        if (running == MOST_RUNNING) {
+            done.run();
+            return;
+        }
+        running++;
+        Runnable ended =
+                () -> {
+                    running--;
+                    done.run();
+                };
+        Task task = new Task(site, TIMEOUT_NANOS, _ -> ended.run());
+        work.accept(
+                task,
+                () -> {
+                    task.end();
+                    ended.run();
+                });
+    }
+}

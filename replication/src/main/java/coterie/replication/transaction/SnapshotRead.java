@@ -1,0 +1,127 @@
+package coterie.replication.transaction;
+
+import coterie.replication.api.Failure;
+import coterie.replication.api.RegisterOutcome;
+import coterie.replication.api.SnapshotOutcome;
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.register.Ballot;
+import coterie.replication.register.State;
+import coterie.replication.register.Version;
+import coterie.replication.shard.Event;
+import coterie.ring.Epoch;
+import coterie.ring.Key;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/**
+ * Reads several keys until two rounds find the same, since all of it was so between the two. Where
+ * writers never leave it such a gap, it holds the keys by a transaction that changes nothing.
+ */
+final class SnapshotRead {
+
+    private static final int MOST_ROUNDS = 3;
+
+    private final Task task;
+    private final Transactions transactions;
+    private final List<Key> keys;
+    private final Consumer<SnapshotOutcome> listener;
+    private final SortedMap<Key, StrongOutcome.Found> values = new TreeMap<>();
+    private final Map<Key, Revision> revisions = new HashMap<>();
+    private long bytes;
+
+    /** Differs after any write of a key. */
+    private sealed interface Revision {}
+
+    private record Written(Version version) implements Revision {}
+
+    /**
+     * A key that was written, deleted and collected is as blank as before, but its replicas have
+     * then forgotten a higher ballot, or are those of another epoch.
+     */
+    private record Blank(Ballot forgotten, Epoch epoch) implements Revision {}
+
+    SnapshotRead(
+            Task task,
+            Transactions transactions,
+            List<Key> keys,
+            Consumer<SnapshotOutcome> listener) {
+        this.task = task;
+        this.transactions = transactions;
+        this.keys = keys;
+        this.listener = listener;
+    }
+
+    void start() {
+        round(1);
+    }
+
+    private void round(int number) {
+        Map<Key, Revision> before = Map.copyOf(revisions);
+        readAll(
+                task,
+                () -> {
+                    if (isTooLarge() || revisions.equals(before)) {
+                        task.end();
+                        listener.accept(outcome());
+                    } else if (number < MOST_ROUNDS) {
+                        round(number + 1);
+                    } else {
+                        task.end();
+                        task.happened(Event.SNAPSHOT_HELD_KEYS);
+                        transactions.hold(
+                                keys,
+                                Math.max(0, task.remainingNanos()),
+                                this::readAll,
+                                held ->
+                                        listener.accept(
+                                                held instanceof Failure failure
+                                                        ? failure
+                                                        : outcome()));
+                    }
+                });
+    }
+
+    private void readAll(Task within, Runnable done) {
+        values.clear();
+        bytes = 0;
+        Task.forEach(
+                keys,
+                (key, over) -> {
+                    if (isTooLarge()) {
+                        over.run();
+                    } else {
+                        new Intents(within).read(key, seen -> note(key, seen, over));
+                    }
+                },
+                done);
+    }
+
+    private void note(Key key, RegisterOutcome.Seen seen, Runnable over) {
+        State state = seen.state();
+        Version version = state.version();
+        revisions.put(
+                key,
+                version == null
+                        ? new Blank(state.memory().forgotten(), seen.epoch())
+                        : new Written(version));
+        bytes += state.valueBytes();
+        if (StrongOutcome.of(state) instanceof StrongOutcome.Found found && !isTooLarge()) {
+            values.put(key, found);
+        }
+        over.run();
+    }
+
+    private boolean isTooLarge() {
+        return bytes > SnapshotOutcome.MAX_BYTES;
+    }
+
+    private SnapshotOutcome outcome() {
+        return isTooLarge()
+                ? SnapshotOutcome.TooLarge.TOO_LARGE
+                : new SnapshotOutcome.Taken(values);
+    }
+}

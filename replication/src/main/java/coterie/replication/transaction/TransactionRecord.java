@@ -1,0 +1,153 @@
+package coterie.replication.transaction;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.TransactionOutcome;
+import coterie.replication.api.TransactionRequest;
+import coterie.replication.message.StrongCodec;
+import coterie.replication.register.RegisterCodec;
+import coterie.replication.register.RequestId;
+import coterie.replication.register.State;
+import coterie.replication.register.Version;
+import coterie.ring.Key;
+import coterie.storage.codec.Input;
+import coterie.storage.codec.MalformedException;
+import coterie.storage.codec.Output;
+import coterie.storage.codec.VersionCodec;
+import coterie.storage.version.Content;
+import coterie.storage.version.Value;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * What has become of a transaction's id. It is the value of a strong key, so the decision outlives
+ * its coordinator.
+ *
+ * <p>The bytes: u64 the digest; the try as a version; u8 0 open, 1 aborted, 2 committed, 3 refused
+ * with the key and the outcome behind it; varint keys. A key is its bucket as a text, varint
+ * length, and its bytes.
+ *
+ * @param digest of the request, which tells another one under the same id
+ * @param attempt the one try that may commit, or the last that might
+ * @param keys those that may still have its intent; without any, the record expires
+ */
+record TransactionRecord(long digest, Version attempt, Status status, List<Key> keys) {
+
+    static final String BUCKET = Key.OWN_BUCKET + "transactions";
+
+    private static final int OPEN = 0;
+    private static final int ABORTED = 1;
+    private static final int COMMITTED = 2;
+    private static final int REFUSED = 3;
+
+    /** How far the try is. */
+    sealed interface Status {}
+
+    /** The id has no outcome yet. */
+    enum Undecided implements Status {
+        OPEN,
+        /** This try will never commit, but another one may. */
+        ABORTED
+    }
+
+    /** The id has this outcome, for good. */
+    record Decided(TransactionOutcome outcome) implements Status {}
+
+    static Key keyOf(String id) {
+        return Key.of(BUCKET, id.getBytes(US_ASCII));
+    }
+
+    /** The fence is left out, so that a lock's next holder can ask for the outcome. */
+    static long digestOf(TransactionRequest request) {
+        Output out = new Output();
+        for (TransactionRequest.Part part : request.parts()) {
+            Value next = part.next();
+            encode(out, part.key());
+            StrongCodec.encode(out, part.condition());
+            out.u8(next == null ? 0 : 1);
+            if (next != null) {
+                VersionCodec.encode(out, next);
+            }
+        }
+        return RequestId.hash(request.id(), out.toBytes()).getLong();
+    }
+
+    TransactionRecord with(Status next) {
+        return new TransactionRecord(digest, attempt, next, keys);
+    }
+
+    /** The same, once no key has its intent. */
+    TransactionRecord cleaned() {
+        return new TransactionRecord(digest, attempt, status, List.of());
+    }
+
+    boolean isOpen() {
+        return status == Undecided.OPEN;
+    }
+
+    boolean isCommitted() {
+        return status instanceof Decided(TransactionOutcome.Committed _);
+    }
+
+    Content encode() {
+        Output out = new Output();
+        out.u64(digest);
+        RegisterCodec.encode(out, attempt);
+        switch (status) {
+            case Undecided _ -> out.u8(isOpen() ? OPEN : ABORTED);
+            case Decided(TransactionOutcome.Refused refused) -> {
+                out.u8(REFUSED);
+                encode(out, refused.key());
+                StrongCodec.encode(out, refused.why());
+            }
+            case Decided _ -> out.u8(COMMITTED);
+        }
+        out.varint(keys.size());
+        keys.forEach(key -> encode(out, key));
+        return new Content(keys.isEmpty() ? State.EXPIRING : "", out.toBytes());
+    }
+
+    private static void encode(Output out, Key key) {
+        out.text(key.bucket());
+        out.varint(key.bytes().length);
+        out.bytes(key.bytes());
+    }
+
+    static TransactionRecord decode(Content content) {
+        try {
+            Input in = new Input(content.bytes());
+            long digest = in.u64();
+            Version attempt = RegisterCodec.decodeVersion(in);
+            Status status = decodeStatus(in, attempt);
+            List<Key> keys = new ArrayList<>();
+            for (int left = in.count(1); left > 0; left--) {
+                keys.add(decodeKey(in));
+            }
+            return new TransactionRecord(digest, attempt, status, keys);
+        } catch (MalformedException e) {
+            throw new IllegalStateException("a sound record that makes no sense", e);
+        }
+    }
+
+    private static Status decodeStatus(Input in, Version attempt) throws MalformedException {
+        int kind = in.u8();
+        return switch (kind) {
+            case OPEN -> Undecided.OPEN;
+            case ABORTED -> Undecided.ABORTED;
+            case COMMITTED -> new Decided(new TransactionOutcome.Committed(attempt));
+            case REFUSED -> {
+                Key key = decodeKey(in);
+                if (StrongCodec.decodeOutcome(in) instanceof StrongOutcome.Refusal why) {
+                    yield new Decided(new TransactionOutcome.Refused(key, why));
+                }
+                throw new MalformedException("a refusal without a reason");
+            }
+            default -> throw new MalformedException("the unknown status " + kind);
+        };
+    }
+
+    private static Key decodeKey(Input in) throws MalformedException {
+        return Key.of(in.text(), in.bytes(in.count(1)));
+    }
+}

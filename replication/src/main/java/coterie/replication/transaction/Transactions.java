@@ -1,0 +1,131 @@
+package coterie.replication.transaction;
+
+import coterie.replication.api.Failure;
+import coterie.replication.api.RegisterOutcome;
+import coterie.replication.api.RegisterOutcome.Seen;
+import coterie.replication.api.SnapshotOutcome;
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
+import coterie.replication.api.TransactionOutcome;
+import coterie.replication.api.TransactionRequest;
+import coterie.replication.api.TransactionRequest.Part;
+import coterie.replication.register.Condition;
+import coterie.replication.register.Version;
+import coterie.replication.shard.Event;
+import coterie.ring.Key;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** Where transactions and snapshots begin, and requests to single keys that have met an intent. */
+public final class Transactions {
+
+    private final Site site;
+    private final Supplier<Version> versions;
+    private final Cleanup cleanup;
+
+    /**
+     * @param versions gives none twice, and none that a write has
+     */
+    public Transactions(Site site, Supplier<Version> versions) {
+        this.site = site;
+        this.versions = versions;
+        this.cleanup = new Cleanup(site);
+    }
+
+    /** The key under which the id's record stands. */
+    public static Key recordOf(String id) {
+        return TransactionRecord.keyOf(id);
+    }
+
+    /** What removes the leftovers of transactions. */
+    public Cleanup cleanup() {
+        return cleanup;
+    }
+
+    /** Carries out a transaction, or tells the outcome that its id has. */
+    public void transact(TransactionRequest request, Consumer<TransactionOutcome> listener) {
+        new Transaction(
+                        site,
+                        cleanup,
+                        versions,
+                        request,
+                        (_, commit) -> commit.run(),
+                        listener.andThen(this::count))
+                .start();
+    }
+
+    private void count(TransactionOutcome outcome) {
+        site.events()
+                .happened(
+                        switch (outcome) {
+                            case TransactionOutcome.Committed _ -> Event.TRANSACTION_COMMITTED;
+                            case TransactionOutcome.Refused _, StrongOutcome.IdInUse _ ->
+                                    Event.TRANSACTION_REFUSED;
+                            case Failure _ -> Event.TRANSACTION_UNDECIDED;
+                        });
+    }
+
+    /** Reads the keys at one moment. */
+    public void snapshot(List<Key> keys, long timeoutNanos, Consumer<SnapshotOutcome> listener) {
+        new SnapshotRead(new Task(site, timeoutNanos, listener::accept), this, keys, listener)
+                .start();
+    }
+
+    /** Holds the keys for a moment, under an id that no client can name. */
+    void hold(
+            List<Key> keys,
+            long timeoutNanos,
+            BiConsumer<Task, Runnable> whileHeld,
+            Consumer<TransactionOutcome> listener) {
+        List<Part> parts =
+                keys.stream().map(key -> new Part(key, Condition.Always.ALWAYS, null)).toList();
+        TransactionRequest request =
+                new TransactionRequest("snapshot " + versions.get(), parts, null, timeoutNanos);
+        new Transaction(site, cleanup, versions, request, whileHeld, listener).start();
+    }
+
+    /**
+     * Goes on with a client's request to one key, at which an intent was seen. A read with a token
+     * waits like a write, or a transaction with a lower token could commit behind it.
+     */
+    public void resume(StrongRequest request, Seen seen, Consumer<StrongOutcome> listener) {
+        Task task = new Task(site, request.timeoutNanos(), listener::accept);
+        Consumer<StrongOutcome> answer =
+                outcome -> {
+                    task.end();
+                    listener.accept(outcome);
+                };
+        if (request.isRead() && request.fence() == null) {
+            new Intents(task)
+                    .interpret(
+                            request.key(),
+                            seen,
+                            now -> answer.accept(StrongOutcome.of(now.state())));
+        } else {
+            goOn(task, request, seen, answer);
+        }
+    }
+
+    private static void goOn(
+            Task task,
+            StrongRequest request,
+            RegisterOutcome outcome,
+            Consumer<StrongOutcome> answer) {
+        Runnable again =
+                () ->
+                        task.ask(
+                                request.key(),
+                                request.action(),
+                                request.fence(),
+                                next -> goOn(task, request, next, answer));
+        switch (outcome) {
+            case Seen seen -> new Intents(task).remove(request.key(), seen.state(), again);
+            // An earlier sending may be with another proposer, so "nothing was done" could be
+            // wrong.
+            case Failure _ when request.isRepeatable() -> task.retry(again);
+            case StrongOutcome ended -> answer.accept(ended);
+        }
+    }
+}

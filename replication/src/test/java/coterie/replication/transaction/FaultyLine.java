@@ -1,0 +1,171 @@
+package coterie.replication.transaction;
+
+import coterie.replication.api.RegisterOutcome;
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
+import coterie.replication.api.StrongRequest.Change;
+import coterie.replication.register.Condition;
+import coterie.replication.register.IdealRegisters;
+import coterie.replication.register.Intent;
+import coterie.replication.register.State;
+import coterie.replication.register.Version;
+import coterie.replication.transaction.TransactionHistory.Kind;
+import coterie.ring.Key;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Carries one coordinator's steps to the registers, and falsifies them so that it seems to make a
+ * {@link TransactionFault}.
+ */
+final class FaultyLine {
+
+    private final TransactionFault fault;
+    private final @Nullable Kind kind;
+    private final TransactionWorld.Sending sending;
+    private final IdealRegisters registers;
+    private final Map<Key, RegisterOutcome> remembered = new HashMap<>();
+
+    FaultyLine(
+            TransactionFault fault,
+            @Nullable Kind kind,
+            TransactionWorld.Sending sending,
+            IdealRegisters registers) {
+        this.fault = fault;
+        this.kind = kind;
+        this.sending = sending;
+        this.registers = registers;
+    }
+
+    void carry(StrongRequest request, Version version, Consumer<RegisterOutcome> answer) {
+        sending.arrive(
+                false,
+                () ->
+                        answer.accept(
+                                switch (request.action()) {
+                                    case null -> read(request, version);
+                                    case StrongRequest.Inspect _ -> read(request, version);
+                                    case Change change when isRecord(request) ->
+                                            record(request, change, version);
+                                    case StrongRequest.Action action ->
+                                            change(request, action, version);
+                                }));
+    }
+
+    private static boolean isRecord(StrongRequest request) {
+        return request.key().bucket().equals(TransactionRecord.BUCKET);
+    }
+
+    private RegisterOutcome read(StrongRequest request, Version version) {
+        RegisterOutcome truth = sending.apply(request, version);
+        RegisterOutcome first = remembered.computeIfAbsent(request.key(), _ -> truth);
+        return switch (fault) {
+            case READS_ONCE -> kind == Kind.SNAPSHOT ? first : truth;
+            case TRUSTS_PENDING ->
+                    kind == Kind.SNAPSHOT
+                                    && isRecord(request)
+                                    && first instanceof StrongOutcome.Found found
+                                    && TransactionRecord.decode(found.content()).isOpen()
+                            ? first
+                            : truth;
+            case GONE_MEANS_ABORTED -> kind == Kind.READ ? first : truth;
+            case SHOWS_UNDECIDED ->
+                    kind == Kind.READ && truth instanceof RegisterOutcome.Seen seen
+                            ? StrongOutcome.of(seen.state().resolved(true))
+                            : truth;
+            case BLANK_IS_UNCHANGED ->
+                    truth instanceof RegisterOutcome.Seen seen
+                                    && !seen.state().isPresent()
+                                    && seen.state().intent() == null
+                            ? new RegisterOutcome.Seen(
+                                    new IdealRegisters().state(request.key()), seen.epoch())
+                            : truth;
+            default -> truth;
+        };
+    }
+
+    private RegisterOutcome record(StrongRequest request, Change change, Version version) {
+        TransactionRecord record =
+                TransactionRecord.decode(Objects.requireNonNull(change.content()));
+        boolean isAbort = record.status() == TransactionRecord.Undecided.ABORTED;
+        boolean isRefusal = !record.isOpen() && !isAbort && !record.isCommitted();
+        if ((fault == TransactionFault.RUNS_AGAIN && record.isOpen())
+                || (fault == TransactionFault.COMMITS_UNASKED && record.isCommitted())) {
+            return sending.apply(
+                    with(request, new Change(Condition.Always.ALWAYS, change.content())), version);
+        }
+        if ((fault == TransactionFault.REFUSES_LIGHTLY && isRefusal)
+                || (fault == TransactionFault.STEALS_UNDECIDED && isAbort)) {
+            return new StrongOutcome.Changed(version);
+        }
+        if (record.isOpen() && fault == TransactionFault.OPENS_ALONG) {
+            return assumed(request, version);
+        }
+        if (record.isOpen()
+                && (fault == TransactionFault.REPEATS_OPEN
+                        || fault == TransactionFault.FORGOTTEN_RETURNS)) {
+            // The two differ only in who makes the copy, the coordinator or the register.
+            applyLate(request, version);
+        }
+        return sending.apply(request, version);
+    }
+
+    private RegisterOutcome change(
+            StrongRequest request, StrongRequest.Action action, Version version) {
+        State before = registers.state(request.key());
+        Intent there = before.intent();
+        if (action instanceof StrongRequest.Intend intend
+                && there == null
+                && intend.condition().holds(before)) {
+            if (fault == TransactionFault.CHECKS_WITHOUT_HOLDING
+                    && intend.intent().next() == null
+                    && kind == Kind.TRANSACTION) {
+                return new StrongOutcome.Changed(version);
+            }
+            if (fault == TransactionFault.COMMITS_EARLY) {
+                return assumed(request, version);
+            }
+            if (fault == TransactionFault.INSTALLS_BLINDLY) {
+                applyLate(request, version);
+            }
+        }
+        if (fault == TransactionFault.OVERWRITES_INTENT && action instanceof Change) {
+            registers.states().put(request.key(), before.resolved(false));
+        }
+        if (fault == TransactionFault.RESOLVES_BLINDLY
+                && action instanceof StrongRequest.Resolve resolve
+                && there != null) {
+            return sending.apply(
+                    with(
+                            request,
+                            new StrongRequest.Resolve(there.attempt(), resolve.isCommitted())),
+                    version);
+        }
+        return sending.apply(request, version);
+    }
+
+    /** Acknowledges a change that is still on its way. */
+    private RegisterOutcome assumed(StrongRequest request, Version version) {
+        sending.arrive(
+                false,
+                () -> {
+                    var _ = sending.apply(request, version);
+                });
+        return new StrongOutcome.Changed(version);
+    }
+
+    private void applyLate(StrongRequest request, Version version) {
+        sending.arrive(
+                true,
+                () -> {
+                    var _ = sending.apply(request, version);
+                });
+    }
+
+    private static StrongRequest with(StrongRequest request, StrongRequest.Action action) {
+        return new StrongRequest(request.key(), action, request.fence(), request.timeoutNanos());
+    }
+}

@@ -1,0 +1,51 @@
+package coterie.replication.transaction;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.OptionalLong;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The rules of transactions make every history strictly serializable, and none can be spared. */
+class TransactionRulesTest {
+
+    private static final int SEEDS = 2_000;
+    private static final int LONG_SEEDS = 100_000;
+
+    private static void run(int seeds) {
+        long committed = 0;
+        for (long seed = 1; seed <= seeds; seed++) {
+            TransactionWorld world = new TransactionWorld(seed, TransactionFault.NONE);
+
+            assertThat(world.run()).as("seed %d", seed).isEmpty();
+            assertThat(world.isAtRest()).as("seed %d comes to rest", seed).isTrue();
+            committed += world.history().committed();
+        }
+        assertThat(committed).isGreaterThan(5L * seeds);
+    }
+
+    @Test
+    void everyHistoryIsExplainedByAnOrder() {
+        run(SEEDS);
+    }
+
+    @Test
+    @Tag("long")
+    void everyHistoryOfManySeedsIsExplainedByAnOrder() {
+        run(LONG_SEEDS);
+    }
+
+    @ParameterizedTest
+    @EnumSource(value = TransactionFault.class, mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+    void aMistakeIsFound(TransactionFault fault) {
+        OptionalLong red =
+                LongStream.rangeClosed(1, SEEDS)
+                        .filter(seed -> !new TransactionWorld(seed, fault).run().isEmpty())
+                        .findFirst();
+
+        assertThat(red).isPresent();
+    }
+}
