@@ -84,8 +84,14 @@ final class ClientOptions {
                 description = "give up after this time: 1 to 60000 (default: 5000)")
         private @Nullable String timeoutMs;
 
+        @Option(
+                names = "--session",
+                description = "see all that was read or written with --session before, on any node")
+        private boolean session;
+
         private Map<String, String> headers() {
             Map<String, String> headers = new LinkedHashMap<>();
+            put(headers, "Coterie-Consistency", session ? "session" : null);
             put(headers, "Coterie-N", n);
             put(headers, "Coterie-Quorum", quorum);
             put(headers, "Coterie-Context", context);

@@ -14,7 +14,7 @@ final class StrongOptions {
 
     /** They choose a guarantee, and a strong key has one alone. */
     private static final Set<String> OF_ORDINARY_KEYS =
-            Set.of("--n", "--r", "--w", "--quorum", "--context", "--replica");
+            Set.of("--n", "--r", "--w", "--quorum", "--context", "--session", "--replica");
 
     @Spec(Spec.Target.MIXEE)
     @SuppressWarnings("NullAway.Init") // picocli sets it

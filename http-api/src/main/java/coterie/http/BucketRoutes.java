@@ -1,5 +1,7 @@
 package coterie.http;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.replication.agreed.Command;
 import coterie.replication.api.BucketProperties;
@@ -20,6 +22,7 @@ final class BucketRoutes {
     /** The most bytes of a bucket's properties as they are sent. */
     static final int MAX_BODY_BYTES = 4_096;
 
+    private static final String EARLIER_N = "Coterie-Earlier-N";
     private static final String PATH = "/v1/buckets/";
     private static final List<String> MEMBERS = List.of("n", "r", "w", "quorum", "conflict");
 
@@ -35,11 +38,17 @@ final class BucketRoutes {
 
     /** What is agreed on, as far as this node knows. */
     void get(Exchange exchange, RequestTarget target) {
-        exchange.json(200, document(cluster.agreed().bucket(bucket(target))));
+        target.parameters(Set.of());
+        BucketProperties properties = cluster.agreed().bucket(bucket(target));
+        List<String> earlier =
+                properties.earlierN().values().stream().map(String::valueOf).toList();
+        if (!earlier.isEmpty()) {
+            exchange.header(EARLIER_N, String.join(", ", earlier));
+        }
+        exchange.json(200, document(properties));
     }
 
     private static String bucket(RequestTarget target) {
-        target.parameters(Set.of());
         return KeyPath.bucket(target.path(), PATH.length(), target.path().length());
     }
 
@@ -66,23 +75,41 @@ final class BucketRoutes {
 
     /** Has other properties agreed on. */
     void put(Exchange exchange, RequestTarget target) {
+        boolean forgets = forgets(target);
         String bucket = bucket(target);
         long timeoutNanos = RequestHeaders.timeoutNanos(exchange.headers());
         BodyReader.read(
                 exchange,
                 MAX_BODY_BYTES,
                 budget,
-                body -> set(exchange, bucket, body, timeoutNanos));
+                body ->
+                        set(
+                                exchange,
+                                new Command.SetBucket(
+                                        bucket, properties(Json.object(body)), forgets),
+                                timeoutNanos));
     }
 
-    private void set(Exchange exchange, String bucket, byte[] body, long timeoutNanos) {
-        BucketProperties properties = properties(Json.object(body));
+    /**
+     * Until the copies are agreed on there is nothing to forget, and a member may not know the
+     * command.
+     */
+    private boolean forgets(RequestTarget target) {
+        byte[] given = target.parameters(Set.of("forget")).get("forget");
+        if (given != null && !new String(given, UTF_8).equals("earlier-n")) {
+            throw RequestRefused.badRequest(
+                    "forget is '" + new String(given, UTF_8) + "', but must be earlier-n");
+        }
+        return given != null && cluster.agreed().strong().areAgreed();
+    }
+
+    private void set(Exchange exchange, Command.SetBucket command, long timeoutNanos) {
         proposals.propose(
                 exchange,
-                new Command.SetBucket(bucket, properties),
+                command,
                 timeoutNanos,
                 "the bucket",
-                _ -> exchange.json(200, document(properties)));
+                _ -> exchange.json(200, document(command.properties())));
     }
 
     /** What is left out takes its default. */

@@ -5,6 +5,7 @@ import coterie.replication.api.Failure;
 import coterie.ring.Key;
 import coterie.storage.Change;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -42,6 +43,26 @@ final class Failures {
             case Failure.UnknownMember unknown ->
                     Problem.notFound("there is no member '" + unknown.node() + "' in this cluster");
         };
+    }
+
+    /**
+     * The same in a session. A node that is cut off loses its lease, and its client needs the same
+     * advice before and after.
+     */
+    static Problem ofSession(Failure failure, int majority, boolean isWrite) {
+        Failure shown =
+                failure instanceof Failure.NoLease missing
+                        ? new Failure.QuorumNotMet(
+                                        majority, 0, List.of(), Failure.Outcome.NOTHING_DONE)
+                                .withoutLease(missing.node())
+                        : failure;
+        Problem problem = problem(shown, isWrite);
+        return shown instanceof Failure.QuorumNotMet
+                ? problem.advising(
+                        "a session needs a majority of the key's primaries: the same request goes on without"
+                                + " Coterie-Consistency, from stand-ins too, and with Coterie-Context never older"
+                                + " than what was seen of this key")
+                : problem;
     }
 
     private static Problem contended(Key key, boolean isWrite) {

@@ -1,5 +1,6 @@
 package coterie.http;
 
+import coterie.replication.api.Count;
 import coterie.replication.api.Failure;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.KeyValueStore;
@@ -51,12 +52,15 @@ final class KeyRoutes {
         Map<String, byte[]> parameters = target.parameters(READ_PARAMETERS);
         byte[] replica = parameters.get("replica");
         if (replica != null) {
+            if (asked.isSession()) {
+                throw RequestHeaders.noSession("?replica=");
+            }
             String name = new String(replica, StandardCharsets.UTF_8);
             store.held(
                     key,
                     member(name),
                     asked.timeoutNanos(),
-                    outcome -> exchange.onLoop(() -> answer(exchange, key, outcome)));
+                    outcome -> exchange.onLoop(() -> answer(exchange, key, asked, outcome)));
             return;
         }
         admission.enter(
@@ -72,7 +76,9 @@ final class KeyRoutes {
                                         asked.count(),
                                         asked.kind(),
                                         timeoutNanos),
-                                outcome -> exchange.onLoop(() -> answer(exchange, key, outcome))));
+                                outcome ->
+                                        exchange.onLoop(
+                                                () -> answer(exchange, key, asked, outcome))));
     }
 
     private NodeId member(String name) {
@@ -85,14 +91,14 @@ final class KeyRoutes {
                 Problem.notFound("there is no member '" + name + "' in this cluster"));
     }
 
-    private static void answer(Exchange exchange, Key key, ReadOutcome outcome) {
+    private void answer(Exchange exchange, Key key, RequestHeaders asked, ReadOutcome outcome) {
         if (exchange.isOver()) {
             exchange.abandon();
             return;
         }
         switch (outcome) {
             case ReadOutcome.Read read -> ReadAnswer.write(exchange, key, read);
-            case Failure failure -> exchange.problem(Failures.problem(failure, false));
+            case Failure failure -> exchange.problem(problem(key, asked, failure, false));
         }
     }
 
@@ -138,11 +144,11 @@ final class KeyRoutes {
                                         timeoutNanos),
                                 outcome -> {
                                     BodyReader.releaseIfAny(body);
-                                    exchange.onLoop(() -> answer(exchange, key, outcome));
+                                    exchange.onLoop(() -> answer(exchange, key, asked, outcome));
                                 }));
     }
 
-    private void answer(Exchange exchange, Key key, WriteOutcome outcome) {
+    private void answer(Exchange exchange, Key key, RequestHeaders asked, WriteOutcome outcome) {
         if (exchange.isOver()) {
             exchange.abandon();
             return;
@@ -159,17 +165,33 @@ final class KeyRoutes {
                     exchange.problem(Failures.problem(refused.reason()));
             case Failure failure -> {
                 meter.writeFailed(failure);
-                exchange.problem(Failures.problem(failure, true));
+                exchange.problem(problem(key, asked, failure, true));
             }
         }
     }
 
+    private Problem problem(Key key, RequestHeaders asked, Failure failure, boolean isWrite) {
+        if (!asked.isSession()) {
+            return Failures.problem(failure, isWrite);
+        }
+        int n =
+                Math.min(
+                        cluster.agreed().bucket(key.bucket()).n(),
+                        ClusterRoutes.claimants(cluster));
+        return Failures.ofSession(failure, Count.Word.QUORUM.of(n), isWrite);
+    }
+
     private RequestHeaders headers(Exchange exchange, Key key, RequestKind kind) {
-        return RequestHeaders.read(
-                exchange.headers(),
-                kind,
-                cluster.agreed().bucket(key.bucket()),
-                ClusterRoutes.claimants(cluster));
+        RequestHeaders asked =
+                RequestHeaders.read(
+                        exchange.headers(),
+                        kind,
+                        cluster.agreed().bucket(key.bucket()),
+                        ClusterRoutes.claimants(cluster));
+        if (asked.isSession()) {
+            exchange.header(RequestHeaders.SESSION, "1");
+        }
+        return asked;
     }
 
     private static ContextTokens.@Nullable Seen seen(Key key, RequestHeaders asked) {

@@ -61,13 +61,15 @@ record RequestHeaders(
         if (n != null || count != null) {
             checkQuorum(headers, n, count, kind, properties, members);
         }
-        refuseWhatIsLater(headers);
-        return new RequestHeaders(
-                n,
-                count,
-                kind(only(headers, QUORUM)),
-                only(headers, CONTEXT),
-                timeoutNanos(headers));
+        boolean isSession = asksForSession(headers);
+        RequestHeaders asked =
+                new RequestHeaders(
+                        n,
+                        count,
+                        kind(only(headers, QUORUM)),
+                        only(headers, CONTEXT),
+                        timeoutNanos(headers));
+        return isSession ? asked.inSession(kind, properties, members) : asked;
     }
 
     /**
@@ -104,19 +106,72 @@ record RequestHeaders(
         return Math.min(members, StoredRecord.MAX_COPIES);
     }
 
-    private static void refuseWhatIsLater(MultiMap headers) {
+    /** Any {@code Coterie-Session} asks for a session, too: no token is needed, so none is read. */
+    private static boolean asksForSession(MultiMap headers) {
         String consistency = only(headers, CONSISTENCY);
-        if (consistency != null && !consistency.equals("eventual")) {
-            throw consistency.equals("linearizable")
-                    ? RequestRefused.badRequest(
+        return switch (consistency) {
+            case null -> headers.contains(SESSION);
+            case "session" -> true;
+            case "eventual" -> {
+                if (headers.contains(SESSION)) {
+                    throw oneOf(
+                            CONSISTENCY, consistency, "session, or left out, beside " + SESSION);
+                }
+                yield false;
+            }
+            case "linearizable" ->
+                    throw RequestRefused.badRequest(
                             CONSISTENCY
-                                    + " is 'linearizable', but only strong keys, below /v1/strong, are")
-                    : oneOf(CONSISTENCY, consistency, "eventual");
+                                    + " is 'linearizable', but only strong keys, below /v1/strong, are");
+            default -> throw oneOf(CONSISTENCY, consistency, "eventual or session");
+        };
+    }
+
+    /** The same in a session, which nothing may weaken. */
+    private RequestHeaders inSession(
+            RequestKind request, BucketProperties properties, int members) {
+        if (request == RequestKind.LISTING) {
+            throw noSession("a listing");
         }
-        if (headers.contains(SESSION)) {
-            throw new RequestRefused(
-                    Problem.notImplemented("Coterie-Session: sessions are not built yet"));
+        int replicas = Math.min(properties.n(), most(members));
+        int majority = Count.Word.QUORUM.of(replicas);
+        int asked = count == null ? majority : count.of(replicas);
+        boolean isWrite = request == RequestKind.WRITE;
+        String offender;
+        if (n != null) {
+            offender = N + " is " + n;
+        } else if (kind == Quorum.Kind.SLOPPY) {
+            offender = QUORUM + " is 'sloppy'";
+        } else if (asked < majority) {
+            offender = (isWrite ? W : R) + " is " + asked;
+        } else {
+            return new RequestHeaders(null, count, Quorum.Kind.SESSION, context, timeoutNanos);
         }
+        String detail =
+                offender
+                        + ", but a session needs at least "
+                        + majority
+                        + " of the bucket's "
+                        + replicas
+                        + " primaries";
+        throw new RequestRefused(
+                invalidQuorum(
+                        detail,
+                        n == null ? replicas : n,
+                        isWrite ? majority : asked,
+                        isWrite ? asked : majority,
+                        members));
+    }
+
+    static RequestRefused noSession(String request) {
+        return RequestRefused.badRequest(
+                CONSISTENCY
+                        + ": session goes with a read or a write of one key, not with "
+                        + request);
+    }
+
+    boolean isSession() {
+        return kind == Quorum.Kind.SESSION;
     }
 
     private static Quorum.@Nullable Kind kind(@Nullable String text) {

@@ -98,6 +98,11 @@ class ManualCommandsTest {
         follow("docs/strong-keys.md");
     }
 
+    @Test
+    void transactionsGoAsTheyAreWritten() throws Exception {
+        follow("docs/transactions.md");
+    }
+
     private void follow(String page) throws Exception {
         Files.writeString(folder.resolve(".curlrc"), "silent\n");
         Files.writeString(
@@ -194,6 +199,8 @@ class ManualCommandsTest {
                         .redirectOutput(output.toFile());
         shell.environment().put("COTERIE_CLASSPATH", System.getProperty("java.class.path"));
         shell.environment().put("COTERIE_URL", "http://" + here.get("127.0.0.1:8101"));
+        // The optimising compiler would take the cores from nodes that live for seconds.
+        shell.environment().put("COTERIE_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
         shell.environment().put("CURL_HOME", folder.toString());
         try {
             Process process = shell.start();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.IntStream;
@@ -16,13 +17,15 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Strong keys and locks on nodes in processes of their own, which die, stand still and are cut off.
+ * Strong keys, transactions and locks on nodes in processes of their own, which die, stand still
+ * and are cut off.
  */
 @Timeout(600)
 class StrongProcessesTest {
 
     private static final int NODES = 3;
     private static final int ANSWERS = 150;
+    private static final int TRANSFERS = 15;
 
     @TempDir private Path folder;
 
@@ -44,11 +47,14 @@ class StrongProcessesTest {
     }
 
     private static void trouble(ProcessCluster cluster, int rounds) throws Exception {
-        try (StrongLoad load =
-                new StrongLoad(IntStream.range(0, NODES).mapToObj(cluster::client).toList())) {
+        List<ApiClient> nodes = IntStream.range(0, NODES).mapToObj(cluster::client).toList();
+        try (StrongLoad load = new StrongLoad(nodes);
+                Bank bank = new Bank(nodes)) {
             for (int round = 0; round < rounds; round++) {
                 load.awaitAnswers(ANSWERS);
+                bank.awaitTransfers(TRANSFERS);
                 cluster.kill(round % NODES);
+                bank.awaitTransfers(TRANSFERS);
                 load.awaitAnswers(ANSWERS);
                 cluster.start(round % NODES);
                 load.awaitAnswers(ANSWERS);
@@ -60,15 +66,17 @@ class StrongProcessesTest {
                 load.awaitAnswers(ANSWERS);
                 cluster.heal();
             }
+            bank.awaitTransfers(TRANSFERS);
             IntStream.range(0, NODES).forEach(cluster::kill);
             cluster.startAll();
             load.awaitAnswers(ANSWERS);
             assertThat(load.violations()).isEmpty();
+            bank.audit();
         }
     }
 
     @Test
-    void historiesAreLinearizableThroughKillsPausesAndCuts() throws Exception {
+    void historiesAreLinearizableAndTheBankBalancesThroughKillsPausesAndCuts() throws Exception {
         try (ProcessCluster cluster = new ProcessCluster(folder, NODES).startAll()) {
             trouble(cluster, 1);
         }

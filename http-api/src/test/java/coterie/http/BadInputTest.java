@@ -187,10 +187,8 @@ class BadInputTest {
 
     @Test
     void whatComesLaterSaysSo() {
-        assertProblem(api.put("/v1/kv/b/k", "x", "Coterie-Session: abc"), 501, "not-implemented");
+
         assertProblem(api.request("GET", "/"), 501, "not-implemented");
-        assertProblem(api.request("POST", "/v1/snapshot"), 501, "not-implemented", "POST");
-        assertThat(api.store.puts).isEmpty();
     }
 
     @Test

@@ -121,13 +121,6 @@ class StrongBadInputTest {
     }
 
     @Test
-    void whatComesLaterSaysSo() {
-        assertProblem(
-                api.send("PUT", "/v1/transactions/t1", "{}"), 501, "not-implemented", "not built");
-        assertProblem(api.send("POST", "/v1/snapshot", "{}"), 501, "not-implemented", "not built");
-    }
-
-    @Test
     void aFenceIsTheNameOfALockAndItsToken() {
         for (String fence :
                 new String[] {

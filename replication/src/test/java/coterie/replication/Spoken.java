@@ -17,6 +17,16 @@ final class Spoken {
         all.add(new Sent(from, to, message));
     }
 
+    /** Who has said this very message, which was not long ago. */
+    @SuppressWarnings("ReferenceEquality") // two nodes may say the same
+    NodeId senderOf(Message message) {
+        return all.reversed().stream()
+                .filter(sent -> sent.message() == message)
+                .findFirst()
+                .orElseThrow()
+                .from();
+    }
+
     /** What a node said of a kind. */
     <M extends Message> List<M> by(NodeId from, Class<M> kind) {
         return where(sent -> sent.from().equals(from), kind);

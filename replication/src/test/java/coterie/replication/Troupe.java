@@ -119,12 +119,8 @@ public final class Troupe {
         }
 
         private void save(byte[] state, Runnable durable) {
-            mine(
-                    SYNC_NANOS,
-                    () -> {
-                        lives.put(self, state);
-                        durable.run();
-                    });
+            mine(SYNC_NANOS, () -> lives.put(self, state));
+            mine(SYNC_NANOS, durable);
         }
 
         private void mine(long nanos, Runnable task) {
@@ -350,6 +346,10 @@ public final class Troupe {
 
     public <M extends Message> List<M> said(String from, Class<M> kind) {
         return spoken.by(id(from), kind);
+    }
+
+    public NodeId senderOf(Message message) {
+        return spoken.senderOf(message);
     }
 
     /** Stores something at one node alone. */

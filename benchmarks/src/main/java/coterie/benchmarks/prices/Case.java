@@ -1,6 +1,7 @@
 package coterie.benchmarks.prices;
 
 import coterie.replication.api.Quorum;
+import java.util.List;
 import java.util.Locale;
 
 /**
@@ -13,17 +14,33 @@ import java.util.Locale;
  */
 record Case(Shape shape, Quorum.Kind quorum, Request request, Need need) {
 
+    /** A row of the list that has a name, since it is no choice of N, R and W. */
+    record Row(String name, Request read, Request write) {
+
+        static final List<Row> ALL =
+                List.of(
+                        new Row("session", Request.SESSION_READ, Request.SESSION_WRITE),
+                        new Row("strong", Request.STRONG_READ, Request.STRONG_WRITE),
+                        new Row("transaction", Request.SNAPSHOT, Request.TRANSACTION));
+    }
+
     /** What a client asks. */
     enum Request {
         READ,
         WRITE,
+        SESSION_READ,
+        SESSION_WRITE,
         STRONG_READ,
-        STRONG_WRITE;
+        STRONG_WRITE,
+        SNAPSHOT,
+        TRANSACTION;
 
         /** The benchmark's method. */
         String method() {
             return switch (this) {
-                case READ, WRITE -> label();
+                case READ, WRITE, SNAPSHOT, TRANSACTION -> label();
+                case SESSION_READ -> "sessionRead";
+                case SESSION_WRITE -> "sessionWrite";
                 case STRONG_READ -> "strongRead";
                 case STRONG_WRITE -> "strongWrite";
             };

@@ -5,13 +5,18 @@ import coterie.replication.api.GetRequest;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.SnapshotOutcome;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
+import coterie.replication.api.TransactionOutcome;
+import coterie.replication.api.TransactionRequest;
 import coterie.replication.api.WriteOutcome;
+import coterie.replication.register.Condition;
 import coterie.ring.Key;
 import coterie.server.Server;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.UUID;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
@@ -29,10 +34,11 @@ final class Client {
     private final int clients;
     private final SplittableRandom random;
     private final Semaphore answered = new Semaphore(0);
+    private final UUID name = UUID.randomUUID();
     private int turn;
     private volatile @Nullable ReadOutcome read;
     private volatile @Nullable WriteOutcome written;
-    private volatile @Nullable StrongOutcome strong;
+    private volatile @Nullable Object strong;
 
     /**
      * @param index of this one among all clients, from 0
@@ -52,6 +58,11 @@ final class Client {
         return entries.get(turn % entries.size());
     }
 
+    private int ownKey() {
+        int own = (keyspace.size() - index + clients - 1) / clients;
+        return index + clients * random.nextInt(own);
+    }
+
     /** Reads a key; true if a value came. */
     boolean read(Need need, Quorum.Kind kind) throws InterruptedException {
         int key = random.nextInt(keyspace.size());
@@ -60,7 +71,7 @@ final class Client {
                         new GetRequest(
                                 keyspace.key(need, key),
                                 null,
-                                need.n(),
+                                kind == Quorum.Kind.SESSION ? null : need.n(),
                                 new Count.Exactly(need.required()),
                                 kind,
                                 TIMEOUT_NANOS),
@@ -74,15 +85,14 @@ final class Client {
 
     /** Writes a key over what it holds; true if it was acknowledged. */
     boolean write(Need need, Quorum.Kind kind) throws InterruptedException {
-        int own = (keyspace.size() - index + clients - 1) / clients;
-        int key = index + clients * random.nextInt(own);
+        int key = ownKey();
         next().store()
                 .put(
                         new PutRequest(
                                 keyspace.key(need, key),
                                 keyspace.value(),
                                 keyspace.context(need, key),
-                                need.n(),
+                                kind == Quorum.Kind.SESSION ? null : need.n(),
                                 new Count.Exactly(need.required()),
                                 kind,
                                 TIMEOUT_NANOS),
@@ -105,11 +115,39 @@ final class Client {
                 .strong(
                         new StrongRequest(
                                 key, isWrite ? keyspace.change() : null, null, TIMEOUT_NANOS),
-                        outcome -> {
-                            strong = outcome;
-                            answered.release();
-                        });
+                        this::heard);
         answered.acquire();
         return strong instanceof StrongOutcome.Found || strong instanceof StrongOutcome.Changed;
+    }
+
+    /** Reads or writes two strong keys at once; true if that succeeded. */
+    boolean several(boolean isWrite) throws InterruptedException {
+        int first = ownKey();
+        int second = ownKey();
+        second = second == first ? (first + 1) % keyspace.size() : second;
+        List<Key> keys =
+                List.of(keyspace.key(Need.STRONG, first), keyspace.key(Need.STRONG, second));
+        if (isWrite) {
+            List<TransactionRequest.Part> parts =
+                    keys.stream()
+                            .map(key ->
+                                    new TransactionRequest.Part(
+                                            key, Condition.Always.ALWAYS, keyspace.value()))
+                            .toList();
+            next().strongKeys()
+                    .transact(
+                            new TransactionRequest(name + "-" + turn, parts, null, TIMEOUT_NANOS),
+                            this::heard);
+        } else {
+            next().strongKeys().snapshot(keys, TIMEOUT_NANOS, this::heard);
+        }
+        answered.acquire();
+        return strong instanceof TransactionOutcome.Committed
+                || strong instanceof SnapshotOutcome.Taken;
+    }
+
+    private void heard(Object outcome) {
+        strong = outcome;
+        answered.release();
     }
 }

@@ -149,7 +149,13 @@ final class PriceCharts {
                 switch (request) {
                     case READ -> place.choice().read();
                     case WRITE -> place.choice().write();
-                    case STRONG_READ, STRONG_WRITE -> Need.STRONG;
+                    case SESSION_READ,
+                            SESSION_WRITE,
+                            STRONG_READ,
+                            STRONG_WRITE,
+                            SNAPSHOT,
+                            TRANSACTION ->
+                            Need.STRONG;
                 };
         return prices.get(new Case(place.part().shape(), place.part().quorum(), request, need));
     }

@@ -76,20 +76,20 @@ final class PriceList {
                         .distinct()
                         .forEach(need -> cases.add(new Case(shape, quorum, request, need)));
             }
-            if (hasStrongKeys()) {
-                cases.add(new Case(shape, quorum, Request.STRONG_READ, Need.STRONG));
-                cases.add(new Case(shape, quorum, Request.STRONG_WRITE, Need.STRONG));
+            for (Case.Row row : namedRows()) {
+                cases.add(new Case(shape, quorum, row.read(), Need.STRONG));
+                cases.add(new Case(shape, quorum, row.write(), Need.STRONG));
             }
             return cases;
         }
 
-        /**
-         * Strong keys are always strict and synced, so other parts would only repeat their price.
-         */
-        boolean hasStrongKeys() {
+        /** These rows are always strict and need synced disks, so one kind of part has them. */
+        List<Case.Row> namedRows() {
             return quorum == Quorum.Kind.STRICT
-                    && shape.synced()
-                    && shape.nodes() == Need.STRONG.n();
+                            && shape.synced()
+                            && shape.nodes() == Need.STRONG.n()
+                    ? Case.Row.ALL
+                    : List.of();
         }
     }
 

@@ -40,11 +40,12 @@ final class PriceTable {
                             cells(price(part, Request.WRITE, choice.write())));
                 }
             }
-            if (part.hasStrongKeys()) {
+            for (Case.Row row : part.namedRows()) {
                 out.printf(
-                        "| strong | yes | %s | %s |%n",
-                        cells(price(part, Request.STRONG_READ, Need.STRONG)),
-                        cells(price(part, Request.STRONG_WRITE, Need.STRONG)));
+                        "| %s | yes | %s | %s |%n",
+                        row.name(),
+                        cells(price(part, row.read(), Need.STRONG)),
+                        cells(price(part, row.write(), Need.STRONG)));
             }
         }
         out.flush();

@@ -169,10 +169,15 @@ public final class PricesCommand implements Callable<Integer> {
                                 new Shape(
                                         count,
                                         Links.labelled(link),
-                                        named(Fault.class, fault),
+                                        named(List.of(Fault.values()), fault),
                                         isSynced(synced));
                         for (String quorum : orElse(quorums, "strict")) {
-                            parts.add(new PriceList.Part(shape, named(Quorum.Kind.class, quorum)));
+                            parts.add(
+                                    new PriceList.Part(
+                                            shape,
+                                            named(
+                                                    List.of(Quorum.Kind.STRICT, Quorum.Kind.SLOPPY),
+                                                    quorum)));
                         }
                     }
                 }
@@ -195,18 +200,13 @@ public final class PricesCommand implements Callable<Integer> {
         };
     }
 
-    private static <E extends Enum<E>> E named(Class<E> type, String name) {
-        for (E one : type.getEnumConstants()) {
+    private static <E extends Enum<E>> E named(List<E> choices, String name) {
+        for (E one : choices) {
             if (one.name().toLowerCase(Locale.ROOT).equals(name)) {
                 return one;
             }
         }
         throw new IllegalArgumentException(
-                "'%s' is none of %s"
-                        .formatted(
-                                name,
-                                List.of(type.getEnumConstants())
-                                        .toString()
-                                        .toLowerCase(Locale.ROOT)));
+                "'%s' is none of %s".formatted(name, choices.toString().toLowerCase(Locale.ROOT)));
     }
 }

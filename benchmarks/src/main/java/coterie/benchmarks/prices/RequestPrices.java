@@ -136,4 +136,28 @@ public class RequestPrices {
     public void strongWrite(Caller caller) throws InterruptedException {
         caller.count(caller.client().strong(true));
     }
+
+    /** A read in a session. */
+    @Benchmark
+    public void sessionRead(Caller caller) throws InterruptedException {
+        caller.count(caller.client().read(Need.STRONG, Quorum.Kind.SESSION));
+    }
+
+    /** A write in a session, with its context. */
+    @Benchmark
+    public void sessionWrite(Caller caller) throws InterruptedException {
+        caller.count(caller.client().write(Need.STRONG, Quorum.Kind.SESSION));
+    }
+
+    /** A snapshot of two strong keys. */
+    @Benchmark
+    public void snapshot(Caller caller) throws InterruptedException {
+        caller.count(caller.client().several(false));
+    }
+
+    /** A transaction that writes two. */
+    @Benchmark
+    public void transaction(Caller caller) throws InterruptedException {
+        caller.count(caller.client().several(true));
+    }
 }

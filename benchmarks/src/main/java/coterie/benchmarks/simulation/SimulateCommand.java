@@ -5,12 +5,16 @@ import coterie.replication.simulation.Fault;
 import coterie.replication.simulation.Scenario;
 import coterie.replication.simulation.Simulation;
 import coterie.replication.simulation.Violation;
+import coterie.replication.transaction.CommitPlay;
 import java.io.PrintWriter;
+import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
@@ -36,10 +40,10 @@ public final class SimulateCommand implements Subcommand {
 
     @Option(
             names = "--seeds",
-            required = true,
             paramLabel = "A..B",
             converter = Seeds.Converter.class,
-            description = "The seeds to run, both ends among them; or one seed.")
+            description =
+                    "The seeds to run, both ends among them; or one seed. Needed without --protocol.")
     private @Nullable Seeds seeds;
 
     @Option(
@@ -84,13 +88,37 @@ public final class SimulateCommand implements Subcommand {
             description = "Print a line after so many seeds. Default: ${DEFAULT-VALUE}.")
     private int every = 100;
 
+    @Option(
+            names = "--protocol",
+            paramLabel = "NAME",
+            description =
+                    "Instead of seeds, print the transcript of one atomic commit: ${COMPLETION-CANDIDATES}.")
+    private CommitPlay.@Nullable Protocol protocol;
+
+    @Option(
+            names = "--scenario",
+            paramLabel = "NAME",
+            description =
+                    "What happens there after the votes: ${COMPLETION-CANDIDATES}. Default: healthy.")
+    private CommitPlay.@Nullable Trouble trouble;
+
     /** Made by the command line. */
     public SimulateCommand() {}
 
     @Override
     public Integer call() throws InterruptedException {
         CommandSpec command = Objects.requireNonNull(spec);
-        Seeds range = Objects.requireNonNull(seeds);
+        if (protocol != null) {
+            return play(command.commandLine(), protocol);
+        }
+        Seeds range = seeds;
+        if (range == null || trouble != null) {
+            throw new ParameterException(
+                    command.commandLine(),
+                    trouble == null
+                            ? "Missing required option: '--seeds=A..B'"
+                            : "--scenario needs --protocol");
+        }
         if (shards < 0 || shards > MOST_SHARDS || nodes < 0 || nodes > MOST_NODES || every < 1) {
             throw new ParameterException(
                     command.commandLine(),
@@ -123,6 +151,20 @@ public final class SimulateCommand implements Subcommand {
             }
         }
         return broken == 0 ? 0 : 1;
+    }
+
+    /** That a classic breaks the rule is what was asked for, so the status is 0 all the same. */
+    private int play(CommandLine line, CommitPlay.Protocol chosen) {
+        for (OptionSpec option : line.getParseResult().matchedOptions()) {
+            if (!List.of("--protocol", "--scenario").contains(option.longestName())) {
+                throw new ParameterException(
+                        line, option.longestName() + " does not go with --protocol");
+            }
+        }
+        CommitPlay.transcript(chosen, trouble == null ? CommitPlay.Trouble.HEALTHY : trouble)
+                .forEach(line.getOut()::println);
+        line.getOut().flush();
+        return 0;
     }
 
     private Simulation.Result run(long seed, PrintWriter out) {

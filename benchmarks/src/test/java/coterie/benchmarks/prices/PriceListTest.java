@@ -24,7 +24,7 @@ class PriceListTest {
                         new Shape(3, Links.LNKD_SSD, Fault.SLOW, true), Quorum.Kind.STRICT);
         Map<Case, Price> prices =
                 new PriceList(moment, new PrintWriter(new StringWriter())).measure(List.of(part));
-        assertThat(prices).containsOnlyKeys(part.cases()).hasSize(10);
+        assertThat(prices).containsOnlyKeys(part.cases()).hasSize(14);
         assertThat(prices.values())
                 .allSatisfy(price -> {
                     assertThat(price.median(Price.Run::perSecond)).isPositive();
@@ -33,7 +33,12 @@ class PriceListTest {
         new PriceTable(List.of(part), prices).markdown(new PrintWriter(out));
         assertThat(out.toString())
                 .contains("**3 nodes, links LNKD-SSD, slow, sync, strict**")
-                .contains("| 3,2,2 | yes |", "| 3,1,2 | no |", "| strong | yes |")
+                .contains(
+                        "| 3,2,2 | yes |",
+                        "| 3,1,2 | no |",
+                        "| session | yes |",
+                        "| strong | yes |",
+                        "| transaction | yes |")
                 .doesNotContain("5,3,3");
     }
 

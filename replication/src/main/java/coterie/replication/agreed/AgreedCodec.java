@@ -1,6 +1,7 @@
 package coterie.replication.agreed;
 
 import coterie.replication.api.BucketProperties;
+import coterie.replication.api.CopyCounts;
 import coterie.replication.api.Count;
 import coterie.replication.api.Quorum;
 import coterie.ring.ClusterId;
@@ -29,8 +30,8 @@ public final class AgreedCodec {
     private static final int STATE_FORMAT_WITH_ID = 2;
 
     /**
-     * The newest version: the terms of strong keys follow the id, which is empty where there is
-     * none.
+     * The newest version: each bucket ends with its earlier n, and the terms of strong keys follow
+     * the id, which is empty where there is none.
      */
     public static final int NEWEST_STATE_FORMAT = 3;
 
@@ -49,6 +50,7 @@ public final class AgreedCodec {
     private static final int SET_DISK = 10;
     private static final int SET_STRONG_COPIES = 11;
     private static final int ACCEPT_LOSS = 12;
+    private static final int SET_BUCKET_ANEW = 13;
 
     /** A word in place of a number of replicas is told from {@link #FIRST_WORD} on. */
     private static final List<Count.Word> WORDS = List.of(Count.Word.values());
@@ -82,6 +84,9 @@ public final class AgreedCodec {
                 .forEach((bucket, properties) -> {
                     out.text(bucket);
                     put(out, properties);
+                    if (format >= NEWEST_STATE_FORMAT) {
+                        out.u16(properties.earlierN().bits());
+                    }
                 });
         if (format >= STATE_FORMAT_WITH_ID) {
             ClusterId id = state.id();
@@ -109,7 +114,7 @@ public final class AgreedCodec {
                     new AgreedState(
                             MembershipCodec.membership(in),
                             addresses(in),
-                            buckets(in),
+                            buckets(in, format),
                             format < STATE_FORMAT_WITH_ID ? null : id(in),
                             format < NEWEST_STATE_FORMAT
                                     ? StrongTerms.NONE
@@ -129,10 +134,14 @@ public final class AgreedCodec {
         return new TreeMap<>(addresses);
     }
 
-    private static SortedMap<String, BucketProperties> buckets(Input in) throws MalformedException {
+    private static SortedMap<String, BucketProperties> buckets(Input in, int format)
+            throws MalformedException {
         SortedMap<String, BucketProperties> buckets = new TreeMap<>();
         for (int left = in.count(2); left > 0; left--) {
-            buckets.put(bucket(in), properties(in));
+            buckets.put(
+                    bucket(in),
+                    properties(in)
+                            .after(new CopyCounts(format < NEWEST_STATE_FORMAT ? 0 : in.u16())));
         }
         return buckets;
     }
@@ -166,7 +175,7 @@ public final class AgreedCodec {
             }
             case Command.Cancel _ -> out.u8(CANCEL);
             case Command.SetBucket set -> {
-                out.u8(SET_BUCKET);
+                out.u8(set.forgets() ? SET_BUCKET_ANEW : SET_BUCKET);
                 out.text(set.bucket());
                 put(out, set.properties());
             }
@@ -233,7 +242,8 @@ public final class AgreedCodec {
                             MembershipCodec.change(in), in.u8() == 0 ? null : address(in));
             case ADVANCE -> new Command.Advance(MembershipCodec.epoch(in));
             case CANCEL -> new Command.Cancel();
-            case SET_BUCKET -> new Command.SetBucket(bucket(in), properties(in));
+            case SET_BUCKET, SET_BUCKET_ANEW ->
+                    new Command.SetBucket(bucket(in), properties(in), kind == SET_BUCKET_ANEW);
             case DROPPED -> new Command.Dropped(new NodeId(in.text()), MembershipCodec.epoch(in));
             case RELOCATE -> new Command.Relocate(new NodeId(in.text()), address(in));
             case GO_ON -> new Command.GoOn(MembershipCodec.epoch(in));

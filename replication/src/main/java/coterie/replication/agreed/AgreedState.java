@@ -1,6 +1,7 @@
 package coterie.replication.agreed;
 
 import coterie.replication.api.BucketProperties;
+import coterie.replication.api.CopyCounts;
 import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
@@ -133,7 +134,13 @@ public record AgreedState(
                     "the properties of " + MAX_BUCKETS + " buckets are set, which is the limit");
         }
         TreeMap<String, BucketProperties> changed = new TreeMap<>(buckets);
-        changed.put(set.bucket(), set.properties());
+        BucketProperties before = bucket(set.bucket());
+        // Until the copies are agreed on, a member may run a version whose state has no earlier n.
+        boolean remembers = strong.areAgreed() && !set.forgets();
+        changed.put(
+                set.bucket(),
+                set.properties()
+                        .after(remembers ? before.earlierN().with(before.n()) : CopyCounts.NONE));
         return new Applied(new AgreedState(membership, addresses, changed, id, strong), null);
     }
 

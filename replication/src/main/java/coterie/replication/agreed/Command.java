@@ -61,8 +61,19 @@ public sealed interface Command {
     /** Undoes the change under way. */
     record Cancel() implements Command {}
 
-    /** Sets all properties of a bucket. */
-    record SetBucket(String bucket, BucketProperties properties) implements Command {}
+    /**
+     * Sets all properties of a bucket.
+     *
+     * @param forgets whether each earlier n is of no account from now on
+     */
+    record SetBucket(String bucket, BucketProperties properties, boolean forgets)
+            implements Command {
+
+        /** One that forgets nothing. */
+        public SetBucket(String bucket, BucketProperties properties) {
+            this(bucket, properties, false);
+        }
+    }
 
     /**
      * A member has dropped what it had to drop.

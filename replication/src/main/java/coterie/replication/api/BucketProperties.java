@@ -10,8 +10,10 @@ import coterie.storage.StoredRecord;
  * @param w acknowledgements that a write needs
  * @param kind whether fallbacks may stand in for primaries
  * @param conflict what becomes of concurrent values
+ * @param earlierN each other n that it has had, by whose majorities values may have been written
  */
-public record BucketProperties(int n, Count r, Count w, Quorum.Kind kind, Conflict conflict) {
+public record BucketProperties(
+        int n, Count r, Count w, Quorum.Kind kind, Conflict conflict, CopyCounts earlierN) {
 
     /** What becomes of concurrent values. The ordinals are stored: append only. */
     public enum Conflict {
@@ -37,6 +39,19 @@ public record BucketProperties(int n, Count r, Count w, Quorum.Kind kind, Confli
         }
         check("r", r, n);
         check("w", w, n);
+        if (kind == Quorum.Kind.SESSION) {
+            throw new IllegalArgumentException("only a request can ask for a session");
+        }
+    }
+
+    /** Of a bucket that has had no other n. */
+    public BucketProperties(int n, Count r, Count w, Quorum.Kind kind, Conflict conflict) {
+        this(n, r, w, kind, conflict, CopyCounts.NONE);
+    }
+
+    /** The same, of a bucket that has had these numbers of replicas. */
+    public BucketProperties after(CopyCounts had) {
+        return new BucketProperties(n, r, w, kind, conflict, had.without(n));
     }
 
     private static void check(String name, Count count, int n) {

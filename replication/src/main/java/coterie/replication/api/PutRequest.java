@@ -44,4 +44,9 @@ public record PutRequest(
     public PutRequest within(long nanos) {
         return new PutRequest(key, value, seen, latestMillis, n, w, kind, nanos);
     }
+
+    /** The same, as from a client that has seen this context and this write time. */
+    public PutRequest having(CausalContext context, @Nullable Long millis) {
+        return new PutRequest(key, value, context, millis, n, w, kind, timeoutNanos);
+    }
 }

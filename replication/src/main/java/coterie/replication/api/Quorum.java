@@ -19,7 +19,12 @@ public record Quorum(int n, int required, Kind kind) {
          * Those of fallbacks as well, each in the place of a primary that does not answer (DeCandia
          * et al., "Dynamo", SOSP 2007, §4.6).
          */
-        SLOPPY
+        SLOPPY,
+        /**
+         * Those of a majority of the primaries at least, by each n that the bucket has had; and a
+         * write replaces what a majority holds. Of requests only.
+         */
+        SESSION
     }
 
     public Quorum {
@@ -33,7 +38,7 @@ public record Quorum(int n, int required, Kind kind) {
      * time: a majority of primaries.
      */
     public boolean overlapsItself() {
-        return kind == Kind.STRICT && 2 * required > n;
+        return !isSloppy() && 2 * required > n;
     }
 
     /** Whether fallbacks may stand in for primaries. */

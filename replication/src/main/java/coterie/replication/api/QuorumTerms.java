@@ -11,8 +11,10 @@ import org.jspecify.annotations.Nullable;
  *     are fewer members, that many for now
  * @param count how many of them must answer
  * @param kind who may answer
+ * @param earlierN by each of which a majority must answer, too: two of the first three and three of
+ *     five need not meet
  */
-public record QuorumTerms(int n, Count count, Quorum.Kind kind) {
+public record QuorumTerms(int n, Count count, Quorum.Kind kind, CopyCounts earlierN) {
 
     /**
      * @throws IllegalArgumentException where N is out of range, or a number of answers is below 1
@@ -23,6 +25,11 @@ public record QuorumTerms(int n, Count count, Quorum.Kind kind) {
         if (!isFitting) {
             throw new IllegalArgumentException("no terms: " + count + " of " + n);
         }
+    }
+
+    /** By one N alone. */
+    public QuorumTerms(int n, Count count, Quorum.Kind kind) {
+        this(n, count, kind, CopyCounts.NONE);
     }
 
     /**
@@ -53,11 +60,44 @@ public record QuorumTerms(int n, Count count, Quorum.Kind kind) {
         if (required < 1 || required > replicas) {
             return null;
         }
+        if (kind == Quorum.Kind.SESSION) {
+            boolean isTooFew = count != null && 2 * required <= replicas;
+            return n != null || isTooFew
+                    ? null
+                    : ofSession(count != null ? count : standard(defaultCount, bucket.n()), bucket);
+        }
         int wished = n != null ? n : bucket.n();
         return new QuorumTerms(
                 wished,
                 count != null ? count : standard(defaultCount, wished),
                 kind != null ? kind : bucket.kind());
+    }
+
+    /**
+     * A count that is no majority of the bucket's n is raised to one, since members may join
+     * meanwhile.
+     */
+    private static QuorumTerms ofSession(Count count, BucketProperties bucket) {
+        Count enough = 2 * count.of(bucket.n()) > bucket.n() ? count : Count.Word.QUORUM;
+        return new QuorumTerms(bucket.n(), enough, Quorum.Kind.SESSION, bucket.earlierN());
+    }
+
+    /** The same, and a majority by each of these. */
+    public QuorumTerms alsoBy(CopyCounts others) {
+        return new QuorumTerms(n, count, kind, others);
+    }
+
+    /**
+     * Those by which a read writes back. Only sessions write by an earlier n, so other requests
+     * make no copies beyond the present one.
+     */
+    public QuorumTerms forWriteBack() {
+        return kind == Quorum.Kind.SESSION || earlierN.isEmpty() ? this : alsoBy(CopyCounts.NONE);
+    }
+
+    /** The greatest N of all, which is how many replicas have to keep what is written. */
+    public int copies() {
+        return Math.max(n, earlierN.max());
     }
 
     /** What a default comes to, which counts as N where it is greater. */

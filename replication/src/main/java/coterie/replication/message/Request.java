@@ -1,5 +1,6 @@
 package coterie.replication.message;
 
+import coterie.replication.api.CopyCounts;
 import coterie.replication.api.Count;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumTerms;
@@ -196,6 +197,7 @@ public sealed interface Request<R extends Reply> extends Message
         private static final int WITH_CONTEXT = 1;
         private static final int SLOPPY = 2;
         private static final int TIMED = 4;
+        private static final int SESSION = 8;
 
         /** One whose client was told of no time. */
         public ForwardWrite(
@@ -225,7 +227,8 @@ public sealed interface Request<R extends Reply> extends Message
             out.u8(
                     (seen != null ? WITH_CONTEXT : 0)
                             | (terms.isSloppy() ? SLOPPY : 0)
-                            | (latestMillis != null ? TIMED : 0));
+                            | (latestMillis != null ? TIMED : 0)
+                            | (terms.kind() == Quorum.Kind.SESSION ? SESSION : 0));
             out.u8(terms.n());
             Fields.putRequired(out, terms.count());
             out.u32(timeoutMillis);
@@ -235,6 +238,9 @@ public sealed interface Request<R extends Reply> extends Message
             VersionCodec.encode(out, value);
             if (latestMillis != null) {
                 out.u64(latestMillis);
+            }
+            if (terms.kind() == Quorum.Kind.SESSION) {
+                out.u16(terms.earlierN().bits());
             }
         }
 
@@ -249,7 +255,11 @@ public sealed interface Request<R extends Reply> extends Message
             Quorum.Kind kind = (flags & SLOPPY) != 0 ? Quorum.Kind.SLOPPY : Quorum.Kind.STRICT;
             Value value = VersionCodec.decodeValue(in);
             Long latestMillis = (flags & TIMED) != 0 ? in.u64() : null;
-            QuorumTerms terms = new QuorumTerms(n, count, kind);
+            QuorumTerms terms =
+                    (flags & SESSION) == 0
+                            ? new QuorumTerms(n, count, kind)
+                            : new QuorumTerms(
+                                    n, count, Quorum.Kind.SESSION, new CopyCounts(in.u16()));
             return new ForwardWrite(
                     id, epoch, key, seen, latestMillis, value, terms, timeoutMillis);
         }

@@ -7,6 +7,7 @@ import coterie.replication.api.GetRequest;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.PutRequest;
+import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumTerms;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.WriteOutcome;
@@ -83,7 +84,15 @@ public final class Coordinator {
         if (terms == null) {
             listener.accept(invalid(request.n(), request.r(), bucket.r(), bucket, members));
         } else if (hasLease(terms, listener) && shard.inFlight().admit(listener)) {
-            read(request, terms, shown(bucket, shard.inFlight().counted(listener)));
+            // A majority by the bucket's n is to find what a majority by an earlier one has.
+            boolean looksBack =
+                    !bucket.earlierN().isEmpty()
+                            && request.n() == null
+                            && terms.among(members).overlapsItself();
+            read(
+                    request,
+                    looksBack ? terms.alsoBy(bucket.earlierN()) : terms,
+                    shown(bucket, shard.inFlight().counted(listener)));
         }
     }
 
@@ -134,7 +143,7 @@ public final class Coordinator {
                     }
                 };
         long patience = Latencies.patienceNanos(leftNanos);
-        new Survey(shard, request.key(), terms.n(), patience, next).start();
+        new Survey(shard, request.key(), terms.copies(), patience, next).start();
     }
 
     /**
@@ -173,7 +182,12 @@ public final class Coordinator {
         if (terms == null) {
             listener.accept(invalid(request.n(), request.w(), bucket.w(), bucket, members));
         } else if (hasLease(terms, listener) && shard.inFlight().admit(listener)) {
-            put(request, terms, shard.inFlight().counted(listener));
+            Consumer<WriteOutcome> client = shard.inFlight().counted(listener);
+            if (terms.kind() == Quorum.Kind.SESSION && SessionWrite.readsFirst(request, bucket)) {
+                new SessionWrite(this, request, terms, bucket, client).start(replica);
+            } else {
+                put(request, terms, client);
+            }
         }
     }
 

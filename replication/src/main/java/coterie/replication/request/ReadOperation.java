@@ -71,8 +71,9 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
         this.terms = terms;
         this.listener = listener;
         PreferenceList list = shard.rings().replicas(request.key(), terms.n());
-        this.order = shard.inOrderOfAsking(list.primaries());
+
         this.round = Round.of(List.of(list), terms);
+        this.order = shard.inOrderOfAsking(round.primaries());
         this.wanted = round.quorum().required();
     }
 
@@ -98,9 +99,12 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
         }
     }
 
-    /** Asks until as many answers as are wanted are here or on their way. */
+    /**
+     * Asks until as many answers as are wanted are here or on their way; all, where it goes by
+     * several N.
+     */
     private void askOn() {
-        while (stage == Stage.GATHERING && round.expected() < wanted) {
+        while (stage == Stage.GATHERING && (round.isJoint() || round.expected() < wanted)) {
             Target next = next();
             if (next == null) {
                 return;
@@ -152,7 +156,7 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
                 id,
                 shard().epoch(),
                 request.key(),
-                round.quorum().n(),
+                round.copies(),
                 round.quorum().required(),
                 !target.isPrimary());
     }
@@ -278,7 +282,7 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
                         shard(),
                         request.key(),
                         replies,
-                        terms,
+                        terms.forWriteBack(),
                         remainingNanos(),
                         failure -> {
                             if (failure == null) {
@@ -301,7 +305,7 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
 
     /** Whether every quorum of primaries will find it again, by whatever ring is in force. */
     private boolean isHeldByQuorums(Siblings merged) {
-        boolean isByOneRing = shard().rings().writeLists(request.key(), terms.n()).size() == 1;
+        boolean isByOneRing = shard().rings().writeLists(request.key(), terms.copies()).size() == 1;
         return replies.behind(merged).isEmpty() && (isByOneRing || merged.context().isEmpty());
     }
 
@@ -348,6 +352,9 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
         shard().underWay().lingersNoMore(this);
         Siblings merged = replies.merged();
         List<NodeId> behind = replies.behind(merged);
+        if (round.isJoint()) {
+            behind.retainAll(round.primaries().subList(0, round.quorum().n()));
+        }
         if (!behind.isEmpty() && shard().underWay().mayRepair()) {
             int copies = Math.max(replies.copies(), round.quorum().n());
             new ReadRepair(shard(), request.key()).start(behind, new SharedRecord(merged, copies));

@@ -1,5 +1,6 @@
 package coterie.replication.request;
 
+import coterie.replication.api.Count;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumTerms;
 import coterie.ring.NodeId;
@@ -22,12 +23,23 @@ record ReplicaSet(Quorum quorum, List<NodeId> primaries, List<NodeId> fallbacks)
     }
 
     /**
-     * @param terms of the request; where the list has fewer primaries, they count as N
+     * @param terms of the request; where the list has fewer primaries, they count as N, and where
+     *     it has more, the first N count
      */
     static ReplicaSet of(PreferenceList list, QuorumTerms terms) {
+        Quorum quorum = terms.among(list.n());
         return new ReplicaSet(
-                terms.among(list.n()),
-                list.primaries(),
+                quorum,
+                quorum.n() == list.n() ? list.primaries() : list.primaries().subList(0, quorum.n()),
                 terms.isSloppy() ? list.fallbacks() : List.of());
+    }
+
+    /** A majority of the first n of the list, or of all where it is shorter. */
+    static ReplicaSet majorityOf(PreferenceList list, int n) {
+        int size = Math.min(n, list.size());
+        return new ReplicaSet(
+                new Quorum(size, Count.Word.QUORUM.of(size), Quorum.Kind.STRICT),
+                list.all().subList(0, size),
+                List.of());
     }
 }

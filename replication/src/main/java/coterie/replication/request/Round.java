@@ -34,7 +34,7 @@ final class Round {
     private final ReplicaReport[] asked;
 
     /**
-     * @param sets of each of which the quorum must answer, one or two
+     * @param sets of each of which the quorum must answer: one for each ring and each N
      */
     Round(List<ReplicaSet> sets) {
         this(sets, union(sets), new ReplicaReport[0]);
@@ -53,6 +53,9 @@ final class Round {
         List<ReplicaSet> sets = new ArrayList<>(lists.size());
         for (PreferenceList list : lists) {
             sets.add(ReplicaSet.of(list, terms));
+            for (int n : terms.earlierN().values()) {
+                sets.add(ReplicaSet.majorityOf(list, n));
+            }
         }
         return new Round(sets);
     }
@@ -357,5 +360,19 @@ final class Round {
                 places(lacking).received(),
                 List.copyOf(reports),
                 outcome);
+    }
+
+    /** Whether it needs a quorum in more than one set. */
+    boolean isJoint() {
+        return sets.size() > 1;
+    }
+
+    /** How many primaries the largest set has. */
+    int copies() {
+        int most = 0;
+        for (ReplicaSet set : sets) {
+            most = Math.max(most, set.quorum().n());
+        }
+        return most;
     }
 }

@@ -25,7 +25,7 @@ final class WriteBack extends ReplicationOperation {
     private final Siblings merged;
     private final Replies replies;
     private final int copies;
-    private final boolean isByTwoRings;
+
     private final Consumer<Failure.@Nullable QuorumNotMet> listener;
     private Round round;
 
@@ -46,10 +46,10 @@ final class WriteBack extends ReplicationOperation {
         this.merged = replies.merged();
         this.replies = replies;
         this.listener = listener;
-        List<PreferenceList> lists = shard.rings().writeLists(key, terms.n());
-        this.isByTwoRings = lists.size() > 1;
+        List<PreferenceList> lists = shard.rings().writeLists(key, terms.copies());
+
         this.round = Round.of(lists, terms);
-        this.copies = Math.max(replies.copies(), round.quorum().n());
+        this.copies = Math.max(replies.copies(), round.copies());
     }
 
     void start() {
@@ -57,7 +57,7 @@ final class WriteBack extends ReplicationOperation {
         for (NodeId node : replies.holdersOf(merged)) {
             round = round.with(Target.primary(node), ReplicaState.OK);
         }
-        replies.behind(merged).forEach(this::bring);
+        replies.behind(merged).stream().filter(round.primaries()::contains).forEach(this::bring);
         proceed();
     }
 
@@ -71,7 +71,7 @@ final class WriteBack extends ReplicationOperation {
 
     private void proceed() {
         for (NodeId primary : round.primaries()) {
-            boolean isWanted = isByTwoRings || round.expected() < round.quorum().required();
+            boolean isWanted = round.isJoint() || round.expected() < round.quorum().required();
             if (isWanted && !round.wasAsked(primary)) {
                 bring(primary);
             }

@@ -98,7 +98,7 @@ final class WriteOperation extends ReplicationOperation implements UpdateListene
      * one.
      */
     private Round plan() {
-        List<PreferenceList> lists = shard().rings().writeLists(key(), terms.n());
+        List<PreferenceList> lists = shard().rings().writeLists(key(), terms.copies());
         Round plan = Round.of(lists, terms);
         Target own = plan.primaries().contains(self.node()) ? Target.primary(self.node()) : self;
         plan = plan.with(own, ReplicaState.PENDING);
@@ -168,7 +168,7 @@ final class WriteOperation extends ReplicationOperation implements UpdateListene
                         seen,
                         request.value(),
                         millis,
-                        terms.n(),
+                        terms.copies(),
                         shard().settings().siblings(),
                         lastWriteWins,
                         coordinator.forgotten().of(key()));

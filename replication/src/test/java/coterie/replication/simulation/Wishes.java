@@ -83,7 +83,7 @@ final class Wishes {
     Command settings() {
         List<Key> keys = cluster.scenario().keys();
         List<Count> counts = List.of(Count.Word.values());
-        List<Quorum.Kind> kinds = List.of(Quorum.Kind.values());
+        List<Quorum.Kind> kinds = List.of(Quorum.Kind.STRICT, Quorum.Kind.SLOPPY);
         return new Command.SetBucket(
                 keys.get(random.nextInt(keys.size())).bucket(),
                 new BucketProperties(

@@ -1,0 +1,52 @@
+package coterie.replication.api;
+
+import coterie.storage.StoredRecord;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * A set of values of N.
+ *
+ * @param bits has bit n set for each n; stored and sent so
+ */
+public record CopyCounts(int bits) {
+
+    /** The empty one. */
+    public static final CopyCounts NONE = new CopyCounts(0);
+
+    /**
+     * @throws IllegalArgumentException where one is out of range
+     */
+    public CopyCounts {
+        if ((bits & 1) != 0 || bits >>> (StoredRecord.MAX_COPIES + 1) != 0) {
+            throw new IllegalArgumentException("the bits " + bits + " are no set of N");
+        }
+    }
+
+    public boolean isEmpty() {
+        return bits == 0;
+    }
+
+    public CopyCounts with(int n) {
+        return new CopyCounts(bits | (1 << n));
+    }
+
+    CopyCounts without(int n) {
+        return new CopyCounts(bits & ~(1 << n));
+    }
+
+    /** The greatest, or less than 1 where there is none. */
+    int max() {
+        return Integer.SIZE - 1 - Integer.numberOfLeadingZeros(bits);
+    }
+
+    /** All of them, the least first. */
+    public List<Integer> values() {
+        return isEmpty()
+                ? List.of()
+                : IntStream.rangeClosed(1, max())
+                        .filter(n -> (bits & (1 << n)) != 0)
+                        .boxed()
+                        .toList();
+    }
+}

@@ -1,0 +1,175 @@
+package coterie.replication.request;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.Troupe;
+import coterie.replication.agreed.AgreedCodec;
+import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.Command;
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.BucketProperties.Conflict;
+import coterie.replication.api.CopyCounts;
+import coterie.replication.api.Count;
+import coterie.replication.api.GetRequest;
+import coterie.replication.api.PutRequest;
+import coterie.replication.api.Quorum.Kind;
+import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.WriteOutcome;
+import coterie.replication.message.RepairRequest;
+import coterie.replication.message.Request;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.storage.Held;
+import coterie.storage.codec.MalformedException;
+import coterie.storage.version.CausalContext;
+import coterie.storage.version.Content;
+import coterie.storage.version.Tombstone;
+import coterie.storage.version.Value;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Single schedules of sessions, and of strict reads after a change of n. */
+class SessionTest {
+
+    private static final Key KEY = Key.of("b", new byte[] {'k'});
+    private static final long TIMEOUT_NANOS = 200_000_000;
+
+    private final Troupe troupe = new Troupe(5, 4);
+    private final List<String> places =
+            Troupe.list(troupe.membership().ring(), KEY).stream().map(NodeId::value).toList();
+
+    @BeforeEach
+    void allRunThisVersionAndNoHintArrives() {
+        troupe.agree(new Command.SetStrongCopies(3));
+        troupe.pass(2_000);
+        miss();
+    }
+
+    /** From now on no write reaches the nodes in these places. */
+    private void miss(Integer... missing) {
+        troupe.onArrival((to, message) ->
+                !(message instanceof Request.Deliver
+                        || message instanceof RepairRequest
+                        || (message instanceof Request.Replicate
+                                && List.of(missing).contains(places.indexOf(to.value())))));
+    }
+
+    private void set(int n, Conflict conflict, boolean forgets) {
+        troupe.agree(
+                new Command.SetBucket(
+                        "b",
+                        new BucketProperties(
+                                n, Count.Word.QUORUM, Count.Word.QUORUM, Kind.SLOPPY, conflict),
+                        forgets));
+        troupe.pass(1);
+    }
+
+    private static PutRequest put(@Nullable String text, Kind kind) {
+        Value value =
+                text == null
+                        ? Tombstone.TOMBSTONE
+                        : new Content("text/plain", text.getBytes(UTF_8));
+        return new PutRequest(KEY, value, null, null, null, kind, TIMEOUT_NANOS);
+    }
+
+    private void write(int place, PutRequest request) {
+        List<WriteOutcome> outcomes = new ArrayList<>();
+        troupe.node(places.get(place)).put(request, outcomes::add);
+        troupe.pass(250);
+        assertThat(outcomes).singleElement().isInstanceOf(WriteOutcome.Written.class);
+    }
+
+    private List<String> read(int place, Kind kind) {
+        List<ReadOutcome> outcomes = new ArrayList<>();
+        troupe.node(places.get(place))
+                .get(new GetRequest(KEY, null, null, null, kind, TIMEOUT_NANOS), outcomes::add);
+        troupe.pass(250);
+        return outcomes.getFirst() instanceof ReadOutcome.Read read
+                ? read.siblings().values().stream()
+                        .map(one ->
+                                one.value() instanceof Content content
+                                        ? new String(content.bytes(), UTF_8)
+                                        : "deleted")
+                        .toList()
+                : List.of("refused");
+    }
+
+    @Test
+    void aReplicaThatMissedTheLastWriteStillDeletesItAndLeavesNoTombstoneBesideTheNext() {
+        miss(2);
+        write(0, put("first", Kind.SESSION));
+        miss(0);
+        write(2, put(null, Kind.SESSION));
+        assertThat(troupe.held(places.get(1), KEY).siblings().isAbsent()).isTrue();
+        miss();
+        write(0, put("anew", Kind.SESSION));
+
+        assertThat(read(3, Kind.SESSION)).containsExactly("anew");
+    }
+
+    @Test
+    void aWriteBeatsAnEarlierOneWhoseClockWasFarAhead() {
+        set(3, Conflict.LAST_WRITE_WINS, false);
+        miss(2);
+        write(0, put("ahead", Kind.SESSION).having(CausalContext.EMPTY, Long.MAX_VALUE / 2));
+        miss();
+        write(2, put("later", Kind.SESSION));
+
+        assertThat(read(3, Kind.SESSION)).containsExactly("later");
+    }
+
+    @Test
+    void aStrictReadNeedsAMajorityByTheEarlierNUntilThatIsForgotten() {
+        miss(2);
+        write(0, put("old", Kind.STRICT));
+        set(5, Conflict.SIBLINGS, false);
+        miss();
+        places.subList(0, 2).forEach(troupe::silence);
+        assertThat(read(4, Kind.STRICT)).containsExactly("refused");
+
+        troupe.endSilence(places.get(0));
+        assertThat(read(4, Kind.STRICT)).containsExactly("old");
+
+        troupe.silence(places.get(0));
+        set(5, Conflict.SIBLINGS, true);
+        assertThat(read(4, Kind.STRICT)).containsExactly("old");
+    }
+
+    @Test
+    void onlySessionsMakeCopiesBeyondALoweredN() {
+        set(1, Conflict.SIBLINGS, false);
+        write(4, put("one", Kind.STRICT));
+        assertThat(read(4, Kind.STRICT)).containsExactly("one");
+        assertThat(troupe.held(places.get(1), KEY)).isNotInstanceOf(Held.Found.class);
+
+        write(4, put("two", Kind.SESSION).having(CausalContext.EMPTY, null));
+
+        assertThat(((Held.Found) troupe.held(places.get(1), KEY)).record().copies()).isEqualTo(3);
+    }
+
+    @Test
+    void theEarlierNIsStoredOnlyOnceAllMembersKnowOfIt() throws MalformedException {
+        set(5, Conflict.SIBLINGS, false);
+        set(2, Conflict.SIBLINGS, false);
+        AgreedState agreed = troupe.node("n1").agreed();
+        BucketProperties two = agreed.bucket("b").after(CopyCounts.NONE);
+        AgreedState mixed =
+                AgreedState.founding(troupe.membership().ring())
+                        .apply(new Command.SetBucket("b", two))
+                        .state();
+        Command forget = new Command.SetBucket("b", two, true);
+
+        assertThat(
+                        AgreedCodec.decodeState(AgreedCodec.encode(agreed))
+                                .bucket("b")
+                                .earlierN()
+                                .values())
+                .containsExactly(3, 5);
+        assertThat(mixed.bucket("b")).isEqualTo(two);
+        assertThat(AgreedCodec.decodeCommand(AgreedCodec.encode(forget))).isEqualTo(forget);
+    }
+}

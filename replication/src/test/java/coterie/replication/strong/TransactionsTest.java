@@ -1,0 +1,291 @@
+package coterie.replication.strong;
+
+import static coterie.replication.strong.StrongTroupe.TIMEOUT_NANOS;
+import static coterie.replication.strong.StrongTroupe.ask;
+import static coterie.replication.strong.StrongTroupe.change;
+import static coterie.replication.strong.StrongTroupe.first;
+import static coterie.replication.strong.StrongTroupe.key;
+import static coterie.replication.strong.StrongTroupe.read;
+import static coterie.replication.strong.StrongTroupe.write;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.Troupe;
+import coterie.replication.api.Failure;
+import coterie.replication.api.SnapshotOutcome;
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
+import coterie.replication.api.TransactionOutcome;
+import coterie.replication.api.TransactionRequest;
+import coterie.replication.api.TransactionRequest.Part;
+import coterie.replication.message.RegisterRequest;
+import coterie.replication.register.Condition;
+import coterie.replication.register.Fence;
+import coterie.replication.register.State;
+import coterie.replication.register.Version;
+import coterie.replication.shard.Event;
+import coterie.replication.transaction.Cleanup;
+import coterie.replication.transaction.Transactions;
+import coterie.ring.Key;
+import coterie.storage.CellScan;
+import coterie.storage.version.Content;
+import coterie.storage.version.Tombstone;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Transactions on whole nodes, one schedule each. */
+class TransactionsTest {
+
+    private static final List<String> ALL = List.of("n1", "n2", "n3");
+
+    private final Troupe troupe = StrongTroupe.founded(3);
+
+    private static Part put(String key, String value) {
+        return new Part(
+                key(key),
+                Condition.Always.ALWAYS,
+                new Content("text/plain", value.getBytes(UTF_8)));
+    }
+
+    private List<TransactionOutcome> begin(
+            String node, String id, @Nullable Fence fence, Part... parts) {
+        List<TransactionOutcome> outcomes = new ArrayList<>();
+        troupe.node(node)
+                .strongKeys()
+                .transact(
+                        new TransactionRequest(id, List.of(parts), fence, TIMEOUT_NANOS),
+                        outcomes::add);
+        return outcomes;
+    }
+
+    private TransactionOutcome transact(String node, String id, Part... parts) {
+        return first(troupe, begin(node, id, null, parts));
+    }
+
+    private StrongOutcome request(String node, StrongRequest request) {
+        List<StrongOutcome> outcomes = new ArrayList<>();
+        troupe.node(node).strongKeys().strong(request, outcomes::add);
+        return first(troupe, outcomes);
+    }
+
+    private SnapshotOutcome snapshot(String... keys) {
+        List<SnapshotOutcome> outcomes = new ArrayList<>();
+        troupe.node("n1")
+                .strongKeys()
+                .snapshot(
+                        Stream.of(keys).map(StrongTroupe::key).toList(),
+                        TIMEOUT_NANOS,
+                        outcomes::add);
+        return first(troupe, outcomes);
+    }
+
+    private Stream<State> states(String node) {
+        return StrongTroupe.cells(troupe, node).stream()
+                .map(entry -> Objects.requireNonNull(KeyCell.of(entry.cell())).register().state());
+    }
+
+    /** A name whose key n1 does not propose, so that all that n1 asks of it is a message. */
+    private String elsewhere(String prefix, Function<String, Key> keyOf) {
+        return IntStream.range(0, 100)
+                .mapToObj(i -> prefix + i)
+                .filter(name ->
+                        !Troupe.list(troupe.membership().ring(), keyOf.apply(name))
+                                .getFirst()
+                                .equals(Troupe.id("n1")))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** Lets n1 die once it holds the keys, before or after its commit, and returns the id. */
+    private String dieHolding(boolean hasCommitted, @Nullable Fence fence, Part... parts) {
+        troupe.onArrival((_, message) ->
+                !(message instanceof RegisterRequest.Propose propose
+                        && (propose.action() instanceof StrongRequest.Resolve
+                                || (!hasCommitted
+                                        && propose.action()
+                                                instanceof
+                                                StrongRequest.Change(
+                                                        Condition.Unchanged _,
+                                                        _,
+                                                        _)))));
+        String id = elsewhere("t", Transactions::recordOf);
+        List<TransactionOutcome> heard = begin("n1", id, fence, parts);
+        troupe.pass(100);
+        troupe.crash("n1");
+        troupe.onArrival((_, _) -> true);
+        assertThat(heard).hasSize(hasCommitted ? 1 : 0);
+        assertThat(states("n2").filter(state -> state.intent() != null)).hasSize(parts.length);
+        return id;
+    }
+
+    @Test
+    void writtenKeysGetOneVersionAndACheckedOneKeepsItsOwn() {
+        change(troupe, "n1", "checked", "old");
+        StrongOutcome.Found checked = (StrongOutcome.Found) ask(troupe, "n1", "checked", null);
+
+        TransactionOutcome outcome =
+                transact(
+                        "n2",
+                        "t",
+                        put("a", "1"),
+                        put("b", "2"),
+                        new Part(key("checked"), new Condition.Unchanged(checked.version()), null));
+
+        Version version = ((TransactionOutcome.Committed) outcome).version();
+        assertThat(
+                        ((SnapshotOutcome.Taken) snapshot("a", "b", "checked", "none"))
+                                .values()
+                                .values())
+                .extracting(StrongOutcome.Found::version)
+                .containsExactly(version, version, checked.version());
+        assertThat(read(troupe, "n3", "checked")).isEqualTo("old");
+    }
+
+    @Test
+    void aRefusalStaysAndAnotherRequestCannotHaveItsId() {
+        change(troupe, "n1", "taken", "old");
+        Part free = new Part(key("taken"), Condition.Absent.ABSENT, null);
+        TransactionOutcome refused = transact("n1", "t", put("a", "1"), free);
+        change(troupe, "n1", "taken", null);
+
+        assertThat(transact("n2", "t", free, put("a", "1")))
+                .isInstanceOf(TransactionOutcome.Refused.class)
+                .isEqualTo(refused);
+        assertThat(transact("n3", "t", put("a", "2"), free))
+                .isEqualTo(StrongOutcome.IdInUse.ID_IN_USE);
+        assertThat(read(troupe, "n3", "a")).isEqualTo("Absent");
+    }
+
+    @Test
+    void onlyTheRecordNeedsPromisesWhereTheKeysWereJustWritten() {
+        change(troupe, "n1", "a", "0");
+        change(troupe, "n1", "b", "0");
+        long prepares = troupe.count(Event.STRONG_PREPARE);
+
+        assertThat(transact("n1", "t", put("a", "1"), put("b", "1")))
+                .isInstanceOf(TransactionOutcome.Committed.class);
+        troupe.pass(100);
+
+        assertThat(troupe.count(Event.STRONG_PREPARE)).isEqualTo(prepares + 1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void readsAndListingsGoByTheRecordUntilItsProposerHasCleanedUp(boolean hasCommitted) {
+        String created = elsewhere("new", StrongTroupe::key);
+        String deleted = elsewhere("old", StrongTroupe::key);
+        change(troupe, "n1", deleted, "0");
+        var _ =
+                dieHolding(
+                        hasCommitted,
+                        null,
+                        put(created, "1"),
+                        new Part(key(deleted), Condition.Always.ALWAYS, Tombstone.TOMBSTONE));
+
+        for (int turn = 0; turn < 2; turn++) {
+            assertThat(read(troupe, "n2", created)).isEqualTo(hasCommitted ? "1" : "Absent");
+            assertThat(StrongTroupe.listed(troupe, "n3", "", 10))
+                    .containsExactly(hasCommitted ? created : deleted);
+            troupe.pass(Cleanup.LEFT_MILLIS);
+            assertThat(states("n2")).allMatch(state -> state.intent() == null);
+        }
+    }
+
+    @Test
+    void aWriteWaitsASecondForADeadCoordinatorAndTheIdCanBeSentAgain() {
+        String id = dieHolding(false, null, put("a", "1"), put("b", "1"));
+
+        assertThat(request("n2", new StrongRequest(key("a"), write("2", null), null, 300_000_000)))
+                .isEqualTo(new Failure.Contended(key("a")));
+        List<StrongOutcome> patient = StrongTroupe.send(troupe, "n2", "a", write("3", "once"));
+        troupe.pass(1_100);
+
+        assertThat(patient).singleElement().isInstanceOf(StrongOutcome.Changed.class);
+        assertThat(read(troupe, "n3", "b")).isEqualTo("Absent");
+        assertThat(transact("n3", id, put("a", "1"), put("b", "1")))
+                .isInstanceOf(TransactionOutcome.Committed.class);
+        assertThat(read(troupe, "n3", "a")).isEqualTo("1");
+    }
+
+    @Test
+    void noLowerTokenCommitsBehindAReadWithAHigherOne() {
+        Fence newer = new Fence("lock", 2);
+        String id = dieHolding(false, new Fence("lock", 1), put("a", "1"));
+
+        assertThat(request("n2", new StrongRequest(key("a"), null, newer, TIMEOUT_NANOS)))
+                .isEqualTo(StrongOutcome.Absent.ABSENT);
+
+        assertThat(troupe.count(Event.TRANSACTION_ABORTED)).isOne();
+        assertThat(first(troupe, begin("n3", id, new Fence("lock", 1), put("a", "1"))))
+                .isEqualTo(
+                        new TransactionOutcome.Refused(key("a"), new StrongOutcome.Fenced(newer)));
+    }
+
+    @Test
+    void sweepsCleanUpAfterAllHaveDiedAndTheRecordGoesTenMinutesLater() {
+        String key = elsewhere("k", StrongTroupe::key);
+        String id = dieHolding(true, null, put(key, "1"));
+        List.of("n2", "n3").forEach(troupe::crash);
+        troupe.pass(2 * KeyCell.RECEIPT_MILLIS);
+        ALL.forEach(node -> StrongTroupe.start(troupe, node));
+        troupe.pass(20_000);
+        assertThat(states("n2")).allMatch(state -> state.intent() == null);
+        assertThat(read(troupe, "n1", key)).isEqualTo("1");
+
+        change(troupe, "n1", key, "2");
+        troupe.pass(KeyCell.RECEIPT_MILLIS - 60_000);
+        StrongTroupe.sweep(troupe, ALL);
+        assertThat(transact("n2", id, put(key, "1")))
+                .isInstanceOf(TransactionOutcome.Committed.class);
+        assertThat(read(troupe, "n1", key)).isEqualTo("2");
+
+        troupe.pass(KeyCell.RECEIPT_MILLIS + 60_000);
+        StrongTroupe.sweep(troupe, ALL);
+        for (String node : ALL) {
+            assertThat(StrongTroupe.cells(troupe, node))
+                    .extracting(CellScan.Entry::key)
+                    .containsExactly(key(key));
+        }
+    }
+
+    @Test
+    void allKeysOfTheLargestTransactionChange() {
+        Part[] parts =
+                IntStream.range(0, TransactionRequest.MAX_KEYS)
+                        .mapToObj(i -> put("k" + i, "v"))
+                        .toArray(Part[]::new);
+
+        assertThat(transact("n1", "t", parts)).isInstanceOf(TransactionOutcome.Committed.class);
+
+        assertThat(StrongTroupe.listed(troupe, "n2", "", 100)).hasSize(parts.length);
+    }
+
+    @Test
+    void theLargestValueCanBeReplacedButFiveOfThemMakeNoSnapshot() {
+        String largest = "x".repeat(StrongRequest.MAX_VALUE_BYTES);
+        List.of("a", "b", "c", "d", "e").forEach(key -> change(troupe, "n1", key, largest));
+
+        assertThat(transact("n1", "t", put("a", largest)))
+                .isInstanceOf(TransactionOutcome.Committed.class);
+        assertThat(snapshot("a", "b", "c", "d")).isInstanceOf(SnapshotOutcome.Taken.class);
+        assertThat(snapshot("a", "b", "c", "d", "e")).isEqualTo(SnapshotOutcome.TooLarge.TOO_LARGE);
+    }
+
+    @Test
+    void withoutAMajorityTheOutcomeIsUnknown() {
+        List.of("n2", "n3").forEach(troupe::crash);
+
+        assertThat(transact("n1", "t", put("a", "1")))
+                .isInstanceOfSatisfying(
+                        Failure.QuorumNotMet.class,
+                        missed -> assertThat(missed.outcome()).isEqualTo(Failure.Outcome.UNKNOWN));
+    }
+}

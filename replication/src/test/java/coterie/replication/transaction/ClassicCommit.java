@@ -1,0 +1,136 @@
+package coterie.replication.transaction;
+
+import coterie.replication.transaction.CommitPlay.Fate;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * Two-phase commit (Gray 1978), or three-phase commit (Skeen 1981). Each node holds one key, and n1
+ * coordinates. A node that hears nothing more asks those in reach, and decides by their states if
+ * it may.
+ */
+final class ClassicCommit {
+
+    private static final String COORDINATOR = "n1";
+
+    private enum Stage {
+        IDLE,
+        PREPARED,
+        PRE_COMMITTED,
+        COMMITTED,
+        ABORTED
+    }
+
+    private final CommitPlay play;
+    private final boolean hasThreePhases;
+    private final Map<String, Stage> stages = new TreeMap<>();
+    private final Queue<Runnable> network = new ArrayDeque<>();
+    private int acknowledged;
+
+    ClassicCommit(CommitPlay play, boolean hasThreePhases) {
+        this.play = play;
+        this.hasThreePhases = hasThreePhases;
+    }
+
+    /** How the nodes stand in the end; a dead one counts if it had decided. */
+    List<Fate> run() {
+        CommitPlay.NODES.forEach(node -> stages.put(node, Stage.IDLE));
+        lead(Stage.PREPARED, "locks its key, and asks the others to prepare");
+        while (!network.isEmpty()) {
+            network.remove().run();
+        }
+        List<Fate> fates = new ArrayList<>();
+        for (String node : CommitPlay.NODES) {
+            if (stages.get(node) == Stage.COMMITTED) {
+                fates.add(Fate.COMMITTED);
+            } else if (play.isAlive(node)) {
+                fates.add(timeOut(node));
+            }
+        }
+        return fates;
+    }
+
+    private void send(String from, String to, Runnable arrival) {
+        network.add(() -> {
+            if (play.reaches(from, to)) {
+                arrival.run();
+            }
+        });
+    }
+
+    private void lead(Stage stage, String words) {
+        acknowledged = 1;
+        stages.put(COORDINATOR, stage);
+        play.tell(COORDINATOR, words);
+        for (String node : CommitPlay.NODES.subList(1, CommitPlay.NODES.size())) {
+            send(COORDINATOR, node, () -> follow(node, stage));
+        }
+    }
+
+    private void follow(String node, Stage stage) {
+        stages.put(node, stage);
+        play.tell(
+                node,
+                switch (stage) {
+                    case PREPARED -> "locks its key, and votes yes";
+                    case PRE_COMMITTED -> "pre-commits";
+                    default -> "commits";
+                });
+        send(node, COORDINATOR, () -> acknowledge(stage));
+    }
+
+    private void acknowledge(Stage stage) {
+        if (++acknowledged < CommitPlay.NODES.size() || stage == Stage.COMMITTED) {
+            return;
+        }
+        if (stage == Stage.PRE_COMMITTED) {
+            lead(Stage.COMMITTED, "knows that all have pre-committed, and commits");
+        } else if (hasThreePhases) {
+            lead(Stage.PRE_COMMITTED, "has all votes, and pre-commits");
+        } else {
+            lead(Stage.COMMITTED, "has all votes, and commits");
+        }
+        play.votesAreIn();
+    }
+
+    private Fate timeOut(String node) {
+        Set<Stage> known = EnumSet.noneOf(Stage.class);
+        stages.forEach((other, stage) -> {
+            if (play.reaches(node, other)) {
+                known.add(stage);
+            }
+        });
+        if (known.contains(Stage.COMMITTED)) {
+            return decide(node, Fate.COMMITTED, "another has committed");
+        }
+        if (known.contains(Stage.ABORTED)) {
+            return decide(node, Fate.ABORTED, "another has aborted");
+        }
+        if (known.contains(Stage.PRE_COMMITTED)) {
+            return decide(node, Fate.COMMITTED, "a pre-commit shows that all voted yes");
+        }
+        if (known.contains(Stage.IDLE) || node.equals(COORDINATOR)) {
+            return decide(node, Fate.ABORTED, "a vote is missing");
+        }
+        if (hasThreePhases) {
+            return decide(node, Fate.ABORTED, "nobody in reach has pre-committed");
+        }
+        play.tell(
+                node,
+                "times out and has to wait: all in reach voted yes, and n1 may have decided either way");
+        return Fate.BLOCKED;
+    }
+
+    private Fate decide(String node, Fate fate, String why) {
+        stages.put(node, fate == Fate.COMMITTED ? Stage.COMMITTED : Stage.ABORTED);
+        play.tell(
+                node, "times out and " + (fate == Fate.COMMITTED ? "commits: " : "aborts: ") + why);
+        return fate;
+    }
+}

@@ -1,0 +1,142 @@
+package coterie.replication.transaction;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * One transaction over three nodes that n1 coordinates, told step by step and judged by the rule
+ * <em>all or nothing</em>.
+ */
+public final class CommitPlay {
+
+    static final List<String> NODES = List.of("n1", "n2", "n3");
+
+    /**
+     * Stands for the moment at which the last vote is in, where the three protocols differ most.
+     */
+    private static final int AFTER_THE_VOTES = -1;
+
+    /** How the nodes decide. */
+    public enum Protocol {
+        TWO_PHASE("2pc"),
+        THREE_PHASE("3pc"),
+        TRANSACTIONS("transactions");
+
+        private final String label;
+
+        Protocol(String label) {
+            this.label = label;
+        }
+
+        @Override
+        public String toString() {
+            return label;
+        }
+    }
+
+    /** What befalls the coordinator. */
+    public enum Trouble {
+        HEALTHY,
+        COORDINATOR_DIES,
+        PARTITION;
+
+        @Override
+        public String toString() {
+            return name().toLowerCase(Locale.ROOT).replace('_', '-');
+        }
+    }
+
+    /** How a part of the transaction stands in the end. */
+    enum Fate {
+        COMMITTED,
+        ABORTED,
+        BLOCKED
+    }
+
+    /** What the rule says of all parts. */
+    enum Verdict {
+        ALL("kept, all committed"),
+        NOTHING("kept, all aborted"),
+        BLOCKED("undecided, the keys stay locked until n1 is back"),
+        SPLIT("BROKEN, some committed and some aborted");
+
+        private final String words;
+
+        Verdict(String words) {
+            this.words = words;
+        }
+
+        static Verdict of(Collection<Fate> fates) {
+            if (fates.contains(Fate.COMMITTED) && fates.contains(Fate.ABORTED)) {
+                return SPLIT;
+            }
+            if (fates.contains(Fate.BLOCKED)) {
+                return BLOCKED;
+            }
+            return fates.contains(Fate.COMMITTED) ? ALL : NOTHING;
+        }
+    }
+
+    private final Trouble trouble;
+    private final int moment;
+    private final List<String> lines = new ArrayList<>();
+    private boolean hasStruck;
+
+    /**
+     * @param moment after how many lines the trouble begins
+     */
+    CommitPlay(Trouble trouble, int moment) {
+        this.trouble = trouble;
+        this.moment = moment;
+    }
+
+    /** The lines of a run whose trouble begins right after the votes. */
+    public static List<String> transcript(Protocol protocol, Trouble trouble) {
+        CommitPlay play = new CommitPlay(trouble, AFTER_THE_VOTES);
+        Verdict verdict = play.run(protocol);
+        play.lines.add("all or nothing: " + verdict.words);
+        return play.lines;
+    }
+
+    Verdict run(Protocol protocol) {
+        return Verdict.of(
+                switch (protocol) {
+                    case TWO_PHASE -> new ClassicCommit(this, false).run();
+                    case THREE_PHASE -> new ClassicCommit(this, true).run();
+                    case TRANSACTIONS -> new ReplicatedCommit(this).run();
+                });
+    }
+
+    void tell(String who, String what) {
+        lines.add(who + " " + what);
+        if (lines.size() == moment) {
+            strike();
+        }
+    }
+
+    void votesAreIn() {
+        if (moment == AFTER_THE_VOTES) {
+            strike();
+        }
+    }
+
+    private void strike() {
+        if (trouble != Trouble.HEALTHY && !hasStruck) {
+            hasStruck = true;
+            lines.add(
+                    trouble == Trouble.PARTITION
+                            ? "-- n1 is cut off from n2 and n3"
+                            : "-- n1 dies");
+        }
+    }
+
+    boolean isAlive(String node) {
+        return !(hasStruck && trouble == Trouble.COORDINATOR_DIES && node.equals("n1"));
+    }
+
+    boolean reaches(String from, String to) {
+        return isAlive(to) && (!hasStruck || from.equals("n1") == to.equals("n1"));
+    }
+}
