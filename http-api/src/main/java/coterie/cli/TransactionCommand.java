@@ -31,6 +31,9 @@ final class TransactionCommand implements Subcommand {
 
     private static final int SENDINGS = 3;
 
+    /** As long as a node asks for by Retry-After. */
+    private static final long PAUSE_MILLIS = 1_000;
+
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it
     private CommandSpec command;
@@ -63,7 +66,7 @@ final class TransactionCommand implements Subcommand {
     private String file = "";
 
     @Override
-    public Integer call() {
+    public Integer call() throws InterruptedException {
         String name = id == null ? UUID.randomUUID().toString() : id;
         String target = "/v1/transactions/" + KeyParameters.encoded(name);
         Map<String, String> headers = new HashMap<>(Map.of("Content-Type", "application/json"));
@@ -73,6 +76,7 @@ final class TransactionCommand implements Subcommand {
         byte[] body = body();
         String trouble = "";
         for (int sent = 0; sent < SENDINGS; sent++) {
+            Thread.sleep(sent == 0 ? 0 : PAUSE_MILLIS);
             try {
                 ApiClient.Answer answer = api.request("PUT", target, headers, body);
                 if (isFinal(answer.status())) {

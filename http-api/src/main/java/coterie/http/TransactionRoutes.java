@@ -102,7 +102,8 @@ record TransactionRoutes(
                 meter.writeFailed(failure);
                 exchange.problem(
                         Failures.problem(failure, true)
-                                .advising("send the same again under this id, to any node")
+                                .advising(
+                                        "an earlier sending may count, so send the same again, to any node")
                                 .with("outcome", "unknown"));
             }
         }

@@ -43,11 +43,7 @@ class SessionProcessesTest {
     void noneGoesBackThroughCutsKillsAndChangesOfN() {
         try (ProcessCluster cluster =
                 new ProcessCluster(folder, NODES, "--hints.enabled", "false").startAll()) {
-            ProcessCluster.await(
-                    "all are known to run this version",
-                    () ->
-                            cluster.document(0, "/v1/node").path("strong").path("copies").asInt()
-                                    > 0);
+
             setN(cluster, 3);
             wander(cluster);
             cluster.cutAfter(3);

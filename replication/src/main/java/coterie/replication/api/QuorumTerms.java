@@ -60,26 +60,16 @@ public record QuorumTerms(int n, Count count, Quorum.Kind kind, CopyCounts earli
         if (required < 1 || required > replicas) {
             return null;
         }
-        if (kind == Quorum.Kind.SESSION) {
-            boolean isTooFew = count != null && 2 * required <= replicas;
-            return n != null || isTooFew
-                    ? null
-                    : ofSession(count != null ? count : standard(defaultCount, bucket.n()), bucket);
+        boolean isSession = kind == Quorum.Kind.SESSION;
+        if (isSession && (n != null || (count != null && 2 * required <= replicas))) {
+            return null;
         }
         int wished = n != null ? n : bucket.n();
         return new QuorumTerms(
                 wished,
                 count != null ? count : standard(defaultCount, wished),
-                kind != null ? kind : bucket.kind());
-    }
-
-    /**
-     * A count that is no majority of the bucket's n is raised to one, since members may join
-     * meanwhile.
-     */
-    private static QuorumTerms ofSession(Count count, BucketProperties bucket) {
-        Count enough = 2 * count.of(bucket.n()) > bucket.n() ? count : Count.Word.QUORUM;
-        return new QuorumTerms(bucket.n(), enough, Quorum.Kind.SESSION, bucket.earlierN());
+                kind != null ? kind : bucket.kind(),
+                isSession ? bucket.earlierN() : CopyCounts.NONE);
     }
 
     /** The same, and a majority by each of these. */
@@ -117,7 +107,8 @@ public record QuorumTerms(int n, Count count, Quorum.Kind kind, CopyCounts earli
     /** What they come to among so many members. */
     public Quorum among(int members) {
         int replicas = Math.min(n, members);
-        return new Quorum(replicas, Math.min(count.of(replicas), replicas), kind);
+        int least = kind == Quorum.Kind.SESSION ? Count.Word.QUORUM.of(replicas) : 1;
+        return new Quorum(replicas, Math.clamp(count.of(replicas), least, replicas), kind);
     }
 
     /** Whether fallbacks may stand in for primaries. */

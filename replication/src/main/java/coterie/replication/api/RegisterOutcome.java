@@ -9,7 +9,7 @@ public sealed interface RegisterOutcome permits StrongOutcome, RegisterOutcome.S
     /**
      * The register was inspected, or an intent is in the way. Nothing was changed.
      *
-     * @param state with its values where the request was a read
+     * @param state with its values where the request was a read without a token
      * @param epoch in which its replicas answered
      */
     record Seen(State state, Epoch epoch) implements RegisterOutcome {}

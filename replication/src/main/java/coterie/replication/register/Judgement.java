@@ -36,7 +36,11 @@ final class Judgement {
     private Outcome judge(Proposal proposal) {
         Wish wish = proposal.wish();
         // A transaction with a lower token may still commit, so a higher one waits for it.
-        state = state.intent() == null ? state.touched(wish.fence()) : state;
+        boolean waits = state.intent() != null && !state.touched(wish.fence()).equals(state);
+        if (waits && proposal.sentIn() == null) {
+            return new Outcome.Found(state.outline());
+        }
+        state = waits ? state : state.touched(wish.fence());
         Outcome earlier =
                 wish instanceof Wish.Write write ? earlier(write, proposal.sentIn()) : null;
         if (earlier != null) {

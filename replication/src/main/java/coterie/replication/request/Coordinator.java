@@ -28,6 +28,7 @@ import coterie.storage.HybridClock;
 import coterie.storage.version.CausalContext;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,7 +76,26 @@ public final class Coordinator {
         return forgotten;
     }
 
+    /** Whether a session's request comes before changes of n are remembered. */
+    private boolean isEarly(Quorum.@Nullable Kind kind) {
+        return kind == Quorum.Kind.SESSION && !shard.rings().agreed().strong().areAgreed();
+    }
+
+    /** Lets such a request wait, as one of those in flight. */
+    private void postpone(long timeoutNanos, Consumer<? super Failure> failed, LongConsumer again) {
+        if (shard.inFlight().admit(failed)) {
+            shard.awaitCopies(
+                    timeoutNanos,
+                    shard.inFlight().counted(failed),
+                    shard.inFlight().<Long>counted(again::accept)::accept);
+        }
+    }
+
     public void get(GetRequest request, Consumer<ReadOutcome> listener) {
+        if (isEarly(request.kind())) {
+            postpone(request.timeoutNanos(), listener, left -> get(request.within(left), listener));
+            return;
+        }
         BucketProperties bucket = shard.rings().bucket(request.key().bucket());
         int members = shard.rings().reads().claimingMembers();
         QuorumTerms terms =
@@ -174,6 +194,10 @@ public final class Coordinator {
     }
 
     public void put(PutRequest request, Consumer<WriteOutcome> listener) {
+        if (isEarly(request.kind())) {
+            postpone(request.timeoutNanos(), listener, left -> put(request.within(left), listener));
+            return;
+        }
         BucketProperties bucket = shard.rings().bucket(request.key().bucket());
         int members = shard.rings().reads().claimingMembers();
         QuorumTerms terms =

@@ -112,7 +112,7 @@ public enum Event {
     TRANSACTION_REFUSED,
     /** A client was told to send its transaction again. */
     TRANSACTION_UNDECIDED,
-    /** A coordinator began another try, which takes its keys in order. */
+    /** A coordinator began another try. */
     TRANSACTION_TRIED_AGAIN,
     /** A try had been open for too long, and was to be aborted. */
     TRANSACTION_ABORTED,

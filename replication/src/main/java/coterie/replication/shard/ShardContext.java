@@ -1,5 +1,6 @@
 package coterie.replication.shard;
 
+import coterie.replication.api.Failure;
 import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.message.Reply;
@@ -10,6 +11,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 
 /**
  * What every role of a shard may know: the clock and the network, the storage, the rings in force,
@@ -18,6 +20,9 @@ import java.util.function.Consumer;
  * <p>It knows none of the roles. Used on the shard's mailbox only.
  */
 public final class ShardContext {
+
+    /** How often a cluster's first requests look whether the copies are agreed on. */
+    private static final long PAUSE_NANOS = 10_000_000L;
 
     private final NodePort node;
     private final NodeSettings settings;
@@ -150,6 +155,32 @@ public final class ShardContext {
     /** Whether this node may answer strict requests now. */
     public boolean mayServeStrict() {
         return node.mayServeStrict(environment().nanos());
+    }
+
+    /**
+     * Lets a request begin once the copies of strong keys are agreed on. Before that a strong
+     * request could take a minority for a majority, and a session could miss a change of n, which
+     * is only remembered from then on.
+     */
+    public void awaitCopies(
+            long timeoutNanos, Consumer<? super Failure> failed, LongConsumer withTimeLeft) {
+        if (rings.agreed().strong().areAgreed()) {
+            withTimeLeft.accept(timeoutNanos);
+        } else if (timeoutNanos <= PAUSE_NANOS) {
+            failed.accept(
+                    new Failure.NotReady(
+                            "the voters have not agreed yet that every member has strong keys and sessions"));
+        } else {
+            long deadline = environment().nanos() + timeoutNanos;
+            environment()
+                    .after(
+                            PAUSE_NANOS,
+                            () ->
+                                    awaitCopies(
+                                            Math.max(1, deadline - environment().nanos()),
+                                            failed,
+                                            withTimeLeft));
+        }
     }
 
     /** Whether the node knows by now if its folder was rolled back. */

@@ -5,7 +5,6 @@ import coterie.replication.register.Receipts;
 import coterie.replication.register.Register;
 import coterie.replication.register.Register.Knowledge;
 import coterie.replication.register.RegisterCodec;
-import coterie.replication.register.State;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.storage.Cell;
@@ -66,9 +65,12 @@ record KeyCell(long storedMillis, Register register) {
 
     /** Whether it has been left alone for so long that no request will miss it. */
     boolean isOld(ShardContext shard) {
-        State state = register.state();
-        boolean isAnswer = state.isPresent() || !state.receipts().equals(Receipts.NONE);
-        return ageMillis(shard) >= (isAnswer ? RECEIPT_MILLIS : ROUND_MILLIS);
+        return ageMillis(shard) >= (isAnswer() ? RECEIPT_MILLIS : ROUND_MILLIS);
+    }
+
+    /** Of one that may be forgotten: whether it holds a receipt or a transaction's record. */
+    boolean isAnswer() {
+        return register.state().isPresent() || !register.state().receipts().equals(Receipts.NONE);
     }
 
     long ageMillis(ShardContext shard) {

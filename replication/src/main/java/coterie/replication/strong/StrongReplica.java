@@ -8,7 +8,9 @@ import coterie.replication.register.Acceptor;
 import coterie.replication.register.Answer;
 import coterie.replication.register.PartitionState;
 import coterie.replication.register.Question;
+import coterie.replication.register.State;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.transaction.Cleanup;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.storage.Cell;
@@ -61,13 +63,45 @@ final class StrongReplica {
                                             ofKey.sizeBytes(),
                                             !(ofKey instanceof Cell.Missing),
                                             listener));
+        } else if (request.question() instanceof Question.Accept accept
+                && accept.state().valueBytes() > 0) {
+            vote(request, accept.state().valueBytes(), listener);
         } else {
-            int bytes =
-                    request.question() instanceof Question.Accept accept
-                            ? accept.state().valueBytes()
-                            : 0;
-            change(request, bytes, bytes == 0, listener);
+            change(request, 0, true, listener);
         }
+    }
+
+    /** Ending a transaction may use a full disk's reserve, or its keys could not be deleted. */
+    private void vote(RegisterRequest.Ask request, int bytes, Consumer<Reply> listener) {
+        change(
+                request,
+                bytes,
+                false,
+                reply -> {
+                    if (reply instanceof Reply.Refused refused && refused.reason() == Reason.FULL) {
+                        voteFromReserve(request, bytes, reply, listener);
+                    } else {
+                        listener.accept(reply);
+                    }
+                });
+    }
+
+    private void voteFromReserve(
+            RegisterRequest.Ask request, int bytes, Reply refusal, Consumer<Reply> listener) {
+        shard.engine()
+                .readCells(
+                        request.key(),
+                        (_, ofKey) -> {
+                            KeyCell cell = KeyCell.of(ofKey);
+                            State held = cell == null ? null : cell.register().state();
+                            if (held != null
+                                    && Cleanup.isUnfinished(request.key(), held)
+                                    && bytes <= held.valueBytes()) {
+                                change(request, bytes, true, listener);
+                            } else {
+                                listener.accept(refusal);
+                            }
+                        });
     }
 
     /** Null where the request may be served; a ring may come while the disk works, so ask twice. */

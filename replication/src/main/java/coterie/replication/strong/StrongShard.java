@@ -23,13 +23,9 @@ import coterie.ring.PartitionId;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 
 /** The strong keys of one shard: builds their roles, and brings each request to the right one. */
 public final class StrongShard {
-
-    /** How often a cluster's first requests look whether the copies are agreed on. */
-    private static final long PAUSE_NANOS = 10_000_000L;
 
     private final ShardContext shard;
     private final StrongReplica replica;
@@ -100,7 +96,7 @@ public final class StrongShard {
 
     /** Asks one register, for a request that some shard has admitted already. */
     public void step(StrongRequest request, Consumer<RegisterOutcome> listener) {
-        awaitCopies(
+        shard.awaitCopies(
                 request.timeoutNanos(),
                 listener,
                 left -> coordinator.request(request.within(left), listener));
@@ -124,7 +120,7 @@ public final class StrongShard {
     public void list(ListRequest request, Consumer<ListOutcome> listener) {
         if (shard.inFlight().admit(listener)) {
             Consumer<ListOutcome> client = shard.inFlight().counted(listener);
-            awaitCopies(
+            shard.awaitCopies(
                     request.timeoutNanos(),
                     client,
                     left -> {
@@ -137,26 +133,6 @@ public final class StrongShard {
                                         left);
                         new ListOperation<>(shard, rest, listing, client).start();
                     });
-        }
-    }
-
-    /** A node that guessed the number of copies could take a minority for a majority. */
-    private void awaitCopies(
-            long timeoutNanos, Consumer<? super Failure> failed, LongConsumer withTimeLeft) {
-        if (shard.rings().agreed().strong().areAgreed()) {
-            withTimeLeft.accept(timeoutNanos);
-        } else if (timeoutNanos <= PAUSE_NANOS) {
-            failed.accept(new Failure.NotReady("the voters have not agreed on strong keys yet"));
-        } else {
-            long deadline = shard.environment().nanos() + timeoutNanos;
-            shard.environment()
-                    .after(
-                            PAUSE_NANOS,
-                            () ->
-                                    awaitCopies(
-                                            Math.max(1, deadline - shard.environment().nanos()),
-                                            failed,
-                                            withTimeLeft));
         }
     }
 

@@ -135,7 +135,10 @@ final class Sweep {
             ballots.put(key, register.ballot());
             if (isTombstone && cell.isOld(shard)) {
                 tasks++;
-                long _ = shard.budget().spendOnWrite(0);
+                // Each request with an id leaves an answer, and the budget would let them pile up.
+                if (!cell.isAnswer()) {
+                    long _ = shard.budget().spendOnWrite(0);
+                }
                 repair.collect(key, register.ballot(), this::done);
             }
         }

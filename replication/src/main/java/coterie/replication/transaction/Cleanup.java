@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Removes the intents of ended tries, and then lets their records expire. The coordinator asks for
@@ -79,21 +78,22 @@ public final class Cleanup {
      * Cleans up after the record's try if it is one of these, and aborts it first if it is open.
      */
     void abandon(Key key, Predicate<Version> tries, Runnable done) {
-        run(
-                done,
-                (task, over) -> {
-                    RecordKey recordKey = new RecordKey(task, key);
-                    recordKey.read(stored -> {
-                        if (stored != null && tries.test(stored.record().attempt())) {
-                            recordKey.awaitEnd(
-                                    stored.record().attempt(),
-                                    0,
-                                    ended -> finish(recordKey, ended, over));
-                        } else {
-                            over.run();
-                        }
-                    });
-                });
+        run(done, (task, over) -> abandon(new RecordKey(task, key), tries, over));
+    }
+
+    private static void abandon(RecordKey key, Predicate<Version> tries, Runnable over) {
+        key.read(stored -> {
+            if (stored == null || !tries.test(stored.record().attempt())) {
+                over.run();
+            } else if (stored.record().isOpen()) {
+                key.abort(
+                        stored,
+                        aborted -> finish(key, aborted, over),
+                        () -> abandon(key, stored.record().attempt()::equals, over));
+            } else {
+                finish(key, stored, over);
+            }
+        });
     }
 
     /** Cleans up after a try that has ended. */
@@ -101,8 +101,8 @@ public final class Cleanup {
         run(() -> {}, (task, over) -> finish(new RecordKey(task, key), ended, over));
     }
 
-    private static void finish(RecordKey key, @Nullable Stored stored, Runnable over) {
-        if (stored == null || stored.record().isOpen() || stored.record().keys().isEmpty()) {
+    private static void finish(RecordKey key, Stored stored, Runnable over) {
+        if (stored.record().keys().isEmpty()) {
             over.run();
             return;
         }

@@ -69,10 +69,7 @@ record Intents(Task task) {
         task.happened(Event.INTENT_MET);
         task.waitsAt(key);
         new RecordKey(task, intent.id())
-                .awaitEnd(
-                        intent.attempt(),
-                        RecordKey.PATIENCE_NANOS,
-                        stored -> resolve(key, intent, stored, removed));
+                .awaitEnd(intent.attempt(), stored -> resolve(key, intent, stored, removed));
     }
 
     /** The same without waiting; {@code taken} runs where its try is still open. */

@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
 record RecordKey(Task task, Key key) {
 
     /** An open try is waited for so long, and then aborted: its coordinator may be dead. */
-    static final long PATIENCE_NANOS = 1_000_000_000L;
+    private static final long PATIENCE_NANOS = 1_000_000_000L;
+
+    /** Or so long for each of its keys if that is more, since it may take them one by one. */
+    private static final long PATIENCE_A_KEY_NANOS = 50_000_000;
 
     private static final long FIRST_PAUSE_NANOS = 1_000_000;
     private static final long LONGEST_PAUSE_NANOS = 8_000_000;
@@ -27,8 +30,9 @@ record RecordKey(Task task, Key key) {
     /** A record with the version under which it stands. */
     record Stored(TransactionRecord record, Version version) {
 
+        /** A record that is clean has no intents, so one that turns up later is a stray copy. */
         boolean isOf(Version attempt) {
-            return record.attempt().equals(attempt);
+            return record.attempt().equals(attempt) && !record.keys().isEmpty();
         }
     }
 
@@ -81,36 +85,43 @@ record RecordKey(Task task, Key key) {
                 });
     }
 
-    /** Tells the record once this try is open no more, and aborts the try after so long. */
-    void awaitEnd(Version attempt, long patienceNanos, Consumer<@Nullable Stored> listener) {
-        poll(attempt, task.remainingNanos() - patienceNanos, FIRST_PAUSE_NANOS, listener);
+    /** Tells the record once this try is open no more, and aborts it if that takes too long. */
+    void awaitEnd(Version attempt, Consumer<@Nullable Stored> listener) {
+        poll(attempt, task.remainingNanos(), FIRST_PAUSE_NANOS, listener);
     }
 
     private void poll(
             Version attempt,
-            long abortBelowNanos,
+            long leftAtFirst,
             long pauseNanos,
             Consumer<@Nullable Stored> listener) {
         Runnable again =
                 () ->
                         poll(
                                 attempt,
-                                abortBelowNanos,
+                                leftAtFirst,
                                 Math.min(2 * pauseNanos, LONGEST_PAUSE_NANOS),
                                 listener);
         read(stored -> {
             if (stored == null || !stored.isOf(attempt) || !stored.record().isOpen()) {
                 listener.accept(stored);
-            } else if (task.remainingNanos() > abortBelowNanos) {
+            } else if (leftAtFirst - task.remainingNanos()
+                    < Math.max(
+                            PATIENCE_NANOS, PATIENCE_A_KEY_NANOS * stored.record().keys().size())) {
                 task.pause(pauseNanos, again);
             } else {
-                task.happened(Event.TRANSACTION_ABORTED);
-                replace(
-                        stored,
-                        stored.record().with(TransactionRecord.Undecided.ABORTED),
-                        listener::accept,
-                        _ -> again.run());
+                abort(stored, listener::accept, again);
             }
         });
+    }
+
+    /** Aborts an open try; {@code otherwise} runs where that is not known to have happened. */
+    void abort(Stored open, Consumer<Stored> aborted, Runnable otherwise) {
+        task.happened(Event.TRANSACTION_ABORTED);
+        replace(
+                open,
+                open.record().with(TransactionRecord.Undecided.ABORTED),
+                aborted,
+                _ -> otherwise.run());
     }
 }

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads several keys until two rounds find the same, since all of it was so between the two. Where
@@ -32,6 +33,7 @@ final class SnapshotRead {
     private final SortedMap<Key, StrongOutcome.Found> values = new TreeMap<>();
     private final Map<Key, Revision> revisions = new HashMap<>();
     private long bytes;
+    private @Nullable SnapshotOutcome refusal;
 
     /** Differs after any write of a key. */
     private sealed interface Revision {}
@@ -45,11 +47,12 @@ final class SnapshotRead {
     private record Blank(Ballot forgotten, Epoch epoch) implements Revision {}
 
     SnapshotRead(
-            Task task,
+            Site site,
             Transactions transactions,
             List<Key> keys,
+            long timeoutNanos,
             Consumer<SnapshotOutcome> listener) {
-        this.task = task;
+        this.task = new Task(site, timeoutNanos, this::answer);
         this.transactions = transactions;
         this.keys = keys;
         this.listener = listener;
@@ -64,9 +67,9 @@ final class SnapshotRead {
         readAll(
                 task,
                 () -> {
-                    if (isTooLarge() || revisions.equals(before)) {
+                    if (refusal != null || revisions.equals(before)) {
                         task.end();
-                        listener.accept(outcome());
+                        answer(outcome());
                     } else if (number < MOST_ROUNDS) {
                         round(number + 1);
                     } else {
@@ -77,7 +80,7 @@ final class SnapshotRead {
                                 Math.max(0, task.remainingNanos()),
                                 this::readAll,
                                 held ->
-                                        listener.accept(
+                                        answer(
                                                 held instanceof Failure failure
                                                         ? failure
                                                         : outcome()));
@@ -86,12 +89,11 @@ final class SnapshotRead {
     }
 
     private void readAll(Task within, Runnable done) {
-        values.clear();
-        bytes = 0;
+        dropValues();
         Task.forEach(
                 keys,
                 (key, over) -> {
-                    if (isTooLarge()) {
+                    if (refusal != null) {
                         over.run();
                     } else {
                         new Intents(within).read(key, seen -> note(key, seen, over));
@@ -108,20 +110,37 @@ final class SnapshotRead {
                 version == null
                         ? new Blank(state.memory().forgotten(), seen.epoch())
                         : new Written(version));
-        bytes += state.valueBytes();
-        if (StrongOutcome.of(state) instanceof StrongOutcome.Found found && !isTooLarge()) {
-            values.put(key, found);
+        if (StrongOutcome.of(state) instanceof StrongOutcome.Found found && refusal == null) {
+            keep(key, found);
         }
         over.run();
     }
 
-    private boolean isTooLarge() {
-        return bytes > SnapshotOutcome.MAX_BYTES;
+    private void keep(Key key, StrongOutcome.Found found) {
+        values.put(key, found);
+        bytes += found.content().sizeBytes();
+        boolean hasRoom = transactions.countSnapshotBytes(found.content().sizeBytes());
+        if (bytes > SnapshotOutcome.MAX_BYTES || !hasRoom) {
+            refusal =
+                    bytes > SnapshotOutcome.MAX_BYTES
+                            ? SnapshotOutcome.TooLarge.TOO_LARGE
+                            : Failure.Overloaded.OVERLOADED;
+            dropValues();
+        }
+    }
+
+    private void dropValues() {
+        boolean _ = transactions.countSnapshotBytes(-bytes);
+        bytes = 0;
+        values.clear();
     }
 
     private SnapshotOutcome outcome() {
-        return isTooLarge()
-                ? SnapshotOutcome.TooLarge.TOO_LARGE
-                : new SnapshotOutcome.Taken(values);
+        return refusal != null ? refusal : new SnapshotOutcome.Taken(new TreeMap<>(values));
+    }
+
+    private void answer(SnapshotOutcome outcome) {
+        dropValues();
+        listener.accept(outcome);
     }
 }

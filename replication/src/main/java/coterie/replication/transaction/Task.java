@@ -24,8 +24,12 @@ final class Task {
 
     private static final long MILLI = 1_000_000;
 
-    /** How long a register that has failed is left alone. */
+    /**
+     * How long a register that has failed is left alone at first; each further failure doubles it.
+     */
     private static final long RETRY_NANOS = 20 * MILLI;
+
+    private static final int MOST_DOUBLINGS = 4;
 
     /** A step gives up earlier by this share of the time, so that its reason arrives. */
     private static final int ANSWER_SHARE = 20;
@@ -35,6 +39,7 @@ final class Task {
     private final long deadline;
     private final Environment.Timer timer;
     private Failure hindrance = new Failure.NotReady("the time was up between two steps");
+    private int failures;
     private boolean hasEnded;
 
     /**
@@ -81,24 +86,32 @@ final class Task {
             StrongRequest.@Nullable Action action,
             @Nullable Fence fence,
             Consumer<RegisterOutcome> listener) {
+        ask(new StrongRequest(key, action, fence, timeoutNanos / 2 + 1), listener);
+    }
+
+    /** Sends a request once, with no more time than the task has left. */
+    void ask(StrongRequest request, Consumer<RegisterOutcome> listener) {
         long left = remainingNanos();
         // Timers do not count a machine's sleep, after which an id may have been forgotten.
         if (hasEnded || left <= 0) {
             return;
         }
-        long nanos = Math.min(left - left / ANSWER_SHARE, timeoutNanos / 2 + 1);
-        site.registers()
-                .accept(
-                        new StrongRequest(key, action, fence, nanos),
-                        outcome -> heard(outcome, listener));
+        long nanos = Math.min(left - left / ANSWER_SHARE, request.timeoutNanos());
+        site.registers().accept(request.within(nanos), outcome -> heard(outcome, listener));
     }
 
     private void heard(RegisterOutcome outcome, Consumer<RegisterOutcome> listener) {
         if (outcome instanceof Failure.QuorumNotMet missed && !isCutShort()) {
             hindrance = missed.withUnknownOutcome();
-        } else if (outcome instanceof Failure.NotReady why
-                && hindrance instanceof Failure.NotReady) {
-            hindrance = why;
+        } else if (outcome instanceof Failure failure && hindrance instanceof Failure.NotReady) {
+            // These are told in other words, since theirs say that nothing was done.
+            hindrance =
+                    switch (failure) {
+                        case Failure.NotReady why -> why;
+                        case Failure.StorageFull _ ->
+                                new Failure.NotReady("the disks of a key's replicas are full");
+                        default -> new Failure.NotReady("a key's proposer sheds load");
+                    };
         }
         if (!hasEnded) {
             listener.accept(outcome);
@@ -128,7 +141,7 @@ final class Task {
 
     /** Goes on after a failure. */
     void retry(Runnable next) {
-        pause(RETRY_NANOS, next);
+        pause(RETRY_NANOS << Math.min(failures++, MOST_DOUBLINGS), next);
     }
 
     /** Goes on after a random time between half of this one and all of it. */

@@ -29,9 +29,10 @@ import org.jspecify.annotations.Nullable;
  * Coordinates one transaction: opens its record, puts an intent on each key, and decides by one
  * change of the record.
  *
- * <p>The first try takes all keys at once and waits for nobody. Later ones take them in order and
- * wait at each, so no two wait for each other. Whatever goes wrong, the coordinator looks at the
- * record and begins a new try, which voids all that the last one may have left.
+ * <p>The first try takes all keys at once and waits for nobody. If one was taken, later ones take
+ * them in order and wait at each, so no two wait for each other. Whatever goes wrong, the
+ * coordinator looks at the record and begins a new try, which voids all that the last one may have
+ * left.
  */
 final class Transaction {
 
@@ -45,7 +46,8 @@ final class Transaction {
     private final Intents intents;
     private final long digest;
     private final Set<Version> ownTries = new HashSet<>();
-    private int opened;
+    private boolean hasOpened;
+    private boolean isPatient;
     private boolean mayBeDecided;
 
     /**
@@ -94,14 +96,17 @@ final class Transaction {
 
     private void holdAll(Stored open) {
         SortedMap<Key, RegisterOutcome> missed = new TreeMap<>();
-        if (++opened == 1) {
+        if (hasOpened) {
+            task.happened(Event.TRANSACTION_TRIED_AGAIN);
+        }
+        hasOpened = true;
+        if (isPatient) {
+            holdInOrder(open, request.parts().iterator(), missed);
+        } else {
             Task.forEach(
                     request.parts(),
                     (part, over) -> hold(open, part, missed, over),
                     () -> conclude(open, missed));
-        } else {
-            task.happened(Event.TRANSACTION_TRIED_AGAIN);
-            holdInOrder(open, request.parts().iterator(), missed);
         }
     }
 
@@ -131,7 +136,7 @@ final class Transaction {
                             };
                     switch (outcome) {
                         case StrongOutcome.Changed _ -> over.run();
-                        case Seen seen when opened == 1 ->
+                        case Seen seen when !isPatient ->
                                 intents.removeIfEnded(key, seen.state(), again, miss);
                         case Seen seen -> intents.remove(key, seen.state(), again);
                         case StrongOutcome _ -> miss.run();
@@ -153,6 +158,7 @@ final class Transaction {
         } else if (missed.firstEntry().getValue() instanceof Failure failure) {
             task.retry(() -> lookAgain(failure));
         } else {
+            isPatient = true;
             open(open);
         }
     }
@@ -190,10 +196,10 @@ final class Transaction {
             // The clean-up leaves first, so that the client's next request seldom meets an intent.
             cleanup.finish(recordKey.key(), stored);
             answer(outcome);
-        } else if (record.isOpen() && opened > 0 && !ownTries.contains(record.attempt())) {
+        } else if (record.isOpen() && hasOpened && !ownTries.contains(record.attempt())) {
             // The client has tried again elsewhere, and two who displace each other never finish.
             task.waitsAt(request.parts().getFirst().key());
-            recordKey.awaitEnd(record.attempt(), RecordKey.PATIENCE_NANOS, this::goOnFrom);
+            recordKey.awaitEnd(record.attempt(), this::goOnFrom);
         } else {
             open(stored);
         }

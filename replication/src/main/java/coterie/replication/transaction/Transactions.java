@@ -21,9 +21,15 @@ import java.util.function.Supplier;
 /** Where transactions and snapshots begin, and requests to single keys that have met an intent. */
 public final class Transactions {
 
+    /**
+     * What all snapshots of a shard may hold together, since a short request can ask for megabytes.
+     */
+    private static final long MOST_SNAPSHOT_BYTES = 2L * SnapshotOutcome.MAX_BYTES;
+
     private final Site site;
     private final Supplier<Version> versions;
     private final Cleanup cleanup;
+    private long snapshotBytes;
 
     /**
      * @param versions gives none twice, and none that a write has
@@ -69,8 +75,13 @@ public final class Transactions {
 
     /** Reads the keys at one moment. */
     public void snapshot(List<Key> keys, long timeoutNanos, Consumer<SnapshotOutcome> listener) {
-        new SnapshotRead(new Task(site, timeoutNanos, listener::accept), this, keys, listener)
-                .start();
+        new SnapshotRead(site, this, keys, timeoutNanos, listener).start();
+    }
+
+    /** Counts more or fewer bytes as held by snapshots; false where they are too many then. */
+    boolean countSnapshotBytes(long more) {
+        snapshotBytes += more;
+        return snapshotBytes <= MOST_SNAPSHOT_BYTES;
     }
 
     /** Holds the keys for a moment, under an id that no client can name. */
@@ -113,13 +124,7 @@ public final class Transactions {
             StrongRequest request,
             RegisterOutcome outcome,
             Consumer<StrongOutcome> answer) {
-        Runnable again =
-                () ->
-                        task.ask(
-                                request.key(),
-                                request.action(),
-                                request.fence(),
-                                next -> goOn(task, request, next, answer));
+        Runnable again = () -> task.ask(request, next -> goOn(task, request, next, answer));
         switch (outcome) {
             case Seen seen -> new Intents(task).remove(request.key(), seen.state(), again);
             // An earlier sending may be with another proposer, so "nothing was done" could be

@@ -11,9 +11,11 @@ import coterie.replication.api.BucketProperties;
 import coterie.replication.api.BucketProperties.Conflict;
 import coterie.replication.api.CopyCounts;
 import coterie.replication.api.Count;
+import coterie.replication.api.Failure;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum.Kind;
+import coterie.replication.api.QuorumTerms;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.message.RepairRequest;
@@ -28,6 +30,7 @@ import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -171,5 +174,35 @@ class SessionTest {
                 .containsExactly(3, 5);
         assertThat(mixed.bucket("b")).isEqualTo(two);
         assertThat(AgreedCodec.decodeCommand(AgreedCodec.encode(forget))).isEqualTo(forget);
+    }
+
+    @Test
+    void aSessionWaitsUntilChangesOfNAreRemembered() {
+        Troupe mixed = new Troupe(3, 4);
+        List<WriteOutcome> outcomes = new ArrayList<>();
+        mixed.pass(2_000);
+        mixed.node("n1").put(put("early", Kind.SESSION), outcomes::add);
+        mixed.pass(250);
+        mixed.node("n1").put(put("in time", Kind.SESSION), outcomes::add);
+        mixed.pass(50);
+        mixed.agree(new Command.SetStrongCopies(3));
+        mixed.pass(200);
+
+        assertThat(outcomes)
+                .hasExactlyElementsOfTypes(Failure.NotReady.class, WriteOutcome.Written.class);
+    }
+
+    @Test
+    void anExplicitCountHoldsAmongFewMembersAndBecomesAMajorityAmongMore() {
+        BucketProperties seven =
+                new BucketProperties(
+                        7, Count.Word.ONE, Count.Word.ONE, Kind.SLOPPY, Conflict.SIBLINGS);
+        QuorumTerms terms =
+                Objects.requireNonNull(
+                        QuorumTerms.settle(
+                                null, new Count.Exactly(3), Kind.SESSION, seven.w(), seven, 3));
+
+        assertThat(terms.among(3).required()).isEqualTo(3);
+        assertThat(terms.among(7).required()).isEqualTo(4);
     }
 }

@@ -21,6 +21,7 @@ import coterie.replication.api.TransactionRequest.Part;
 import coterie.replication.message.RegisterRequest;
 import coterie.replication.register.Condition;
 import coterie.replication.register.Fence;
+import coterie.replication.register.Intent;
 import coterie.replication.register.State;
 import coterie.replication.register.Version;
 import coterie.replication.shard.Event;
@@ -287,5 +288,84 @@ class TransactionsTest {
                 .isInstanceOfSatisfying(
                         Failure.QuorumNotMet.class,
                         missed -> assertThat(missed.outcome()).isEqualTo(Failure.Outcome.UNKNOWN));
+    }
+
+    @Test
+    void aRepeatedWriteWithAHigherTokenRecordsItAtAHeldKey() {
+        StrongOutcome first =
+                request(
+                        "n2",
+                        new StrongRequest(
+                                key("a"), write("0", "once"), new Fence("lock", 1), TIMEOUT_NANOS));
+        String id = dieHolding(false, new Fence("lock", 1), put("a", "1"));
+
+        assertThat(
+                        request(
+                                "n2",
+                                new StrongRequest(
+                                        key("a"),
+                                        write("0", "once"),
+                                        new Fence("lock", 2),
+                                        TIMEOUT_NANOS)))
+                .isEqualTo(first);
+
+        assertThat(first(troupe, begin("n3", id, new Fence("lock", 1), put("a", "1"))))
+                .isInstanceOf(TransactionOutcome.Refused.class);
+    }
+
+    @Test
+    void aCopyOfAnIntentThatComesAfterTheCleanUpUndoesNothing() {
+        TransactionOutcome.Committed done =
+                (TransactionOutcome.Committed) transact("n1", "t", put("a", "1"));
+        change(troupe, "n1", "a", "2");
+        Intent copy = new Intent("t", done.version(), put("a", "1").next());
+
+        troupe.node("n1")
+                .step(
+                        new StrongRequest(
+                                key("a"),
+                                new StrongRequest.Intend(copy, Condition.Always.ALWAYS),
+                                null,
+                                TIMEOUT_NANOS),
+                        _ -> {});
+        troupe.pass(100);
+
+        assertThat(read(troupe, "n2", "a")).isEqualTo("2");
+    }
+
+    @Test
+    void snapshotsThatHoldTooMuchTogetherAreShed() {
+        List<String> names = List.of("a", "b", "c", "d");
+        names.forEach(key -> change(troupe, "n1", key, "x".repeat(2 << 20)));
+        troupe.onArrival((_, message) ->
+                !(message instanceof RegisterRequest.Ask ask && ask.key().equals(key("d"))));
+        List<Class<?>> outcomes = new ArrayList<>();
+        for (int i = 0; i < 6; i++) {
+            troupe.node("n1")
+                    .strongKeys()
+                    .snapshot(
+                            names.stream().map(StrongTroupe::key).toList(),
+                            TIMEOUT_NANOS,
+                            outcome -> outcomes.add(outcome.getClass()));
+        }
+        troupe.pass(100);
+        troupe.onArrival((_, _) -> true);
+        troupe.pass(5_000);
+
+        assertThat(outcomes)
+                .hasSize(6)
+                .contains(Failure.Overloaded.class, SnapshotOutcome.Taken.class);
+        assertThat(snapshot("a", "b", "c", "d")).isInstanceOf(SnapshotOutcome.Taken.class);
+    }
+
+    @Test
+    void aKeyThatWasHeldWhenTheDisksFilledCanBeDeleted() {
+        change(troupe, "n1", "a", "0");
+        var _ = dieHolding(false, null, put("a", "1"));
+        ALL.forEach(node -> troupe.disk(node).fill(false));
+        troupe.pass(100);
+
+        assertThat(transact("n2", "other", put("b", "1"))).isEqualTo(Failure.StorageFull.FULL);
+        change(troupe, "n2", "a", null);
     }
 }

@@ -1,0 +1,50 @@
+package coterie.benchmarks.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
+
+/** The transcripts in the manual are those that the command prints. */
+class SimulateCommandTest {
+
+    private static final Pattern SHOWN =
+            Pattern.compile(" {4}\\$ \\./coterie simulate (.*)\n((?: {4}.*\n)+)");
+
+    private static String run(int status, String arguments) {
+        StringWriter text = new StringWriter();
+        PrintWriter out = new PrintWriter(text);
+        assertThat(
+                        new CommandLine(new SimulateCommand())
+                                .setOut(out)
+                                .setErr(out)
+                                .execute(arguments.split(" ", -1)))
+                .isEqualTo(status);
+        return text.toString();
+    }
+
+    @Test
+    void theManualShowsWhatIsPrinted() throws IOException {
+        Path root = Path.of(Objects.requireNonNull(System.getProperty("coterie.root")));
+        String page = Files.readString(root.resolve("docs/internals/atomic-commit.md"));
+
+        assertThat(SHOWN.matcher(page).results())
+                .hasSize(4)
+                .allSatisfy(shown ->
+                        assertThat(run(0, shown.group(1)).indent(4)).isEqualTo(shown.group(2)));
+    }
+
+    @Test
+    void optionsThatDoNotGoTogetherAreNamed() {
+        assertThat(run(2, "--trace")).startsWith("Missing required option: '--seeds=A..B'");
+        assertThat(run(2, "--scenario partition")).startsWith("--scenario needs --protocol");
+        assertThat(run(2, "--protocol 2pc --seeds 1")).startsWith("--seeds does not go with");
+    }
+}
