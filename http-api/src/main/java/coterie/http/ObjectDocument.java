@@ -88,7 +88,8 @@ public final class ObjectDocument {
             json.writeArrayFieldStart("keys");
             for (Key key : keys) {
                 begin(key, json);
-                if (values.get(key) instanceof StrongOutcome.Found found) {
+                StrongOutcome.Found found = values.get(key);
+                if (found != null) {
                     json.writeStringField("version", found.version().toString());
                     json.writeStringField("contentType", found.content().contentType());
                     writeValue(found.content(), json);

@@ -110,7 +110,7 @@ record RecordKey(Task task, Key key) {
                             PATIENCE_NANOS, PATIENCE_A_KEY_NANOS * stored.record().keys().size())) {
                 task.pause(pauseNanos, again);
             } else {
-                abort(stored, listener::accept, again);
+                abort(stored, aborted -> listener.accept(aborted), again);
             }
         });
     }

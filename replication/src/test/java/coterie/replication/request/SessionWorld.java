@@ -100,7 +100,9 @@ final class SessionWorld {
 
     /** Each session has a key where siblings are kept, and one where the last write wins. */
     private static Key key(int key) {
-        return Key.of(Conflict.values()[key / SESSIONS].name(), new byte[] {(byte) key});
+        return Key.of(
+                (key < SESSIONS ? Conflict.SIBLINGS : Conflict.LAST_WRITE_WINS).name(),
+                new byte[] {(byte) key});
     }
 
     private void setN(int n) {

@@ -23,8 +23,7 @@ final class TransactionClients {
     TransactionClients(Cluster cluster, SplittableRandom random) {
         this.cluster = cluster;
         this.random = random;
-        this.history =
-                new TransactionHistory(Workload.values()[random.nextInt(Workload.values().length)]);
+        this.history = new TransactionHistory(Workload.of(random.nextLong()));
     }
 
     void start() {

@@ -61,7 +61,7 @@ final class TransactionWorld {
     TransactionWorld(long seed, TransactionFault fault) {
         this.random = new SplittableRandom(seed);
         this.fault = fault;
-        this.history = new TransactionHistory(Workload.values()[(int) (seed % 3)]);
+        this.history = new TransactionHistory(Workload.of(seed));
         this.lateShare = random.nextDouble(0.15);
         this.stepNanos = random.nextLong(1, 60) * MILLI;
     }

@@ -33,6 +33,11 @@ public enum Workload {
     public static final List<Key> KEYS =
             Stream.of("a", "b", "c").map(name -> Key.of("several", name.getBytes(UTF_8))).toList();
 
+    /** Each in turn. */
+    public static Workload of(long number) {
+        return List.of(values()).get(Math.floorMod(number, values().length));
+    }
+
     /** The parts of the next transaction, by the last snapshot. */
     List<Part> draw(RandomGenerator random, long name, Map<Key, Found> seen) {
         List<Key> keys = new ArrayList<>(this == WRITE_SKEW ? KEYS.subList(0, 2) : KEYS);
