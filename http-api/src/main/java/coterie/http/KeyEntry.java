@@ -100,7 +100,8 @@ final class KeyEntry {
                     bucket,
                     "1 to "
                             + Key.MAX_BUCKET_LENGTH
-                            + " of A-Za-z0-9._-: the name of a bucket below /v1/strong, since ordinary keys take no part");
+                            + " of A-Za-z0-9._-: the name of a bucket below /v1/strong,"
+                            + " since ordinary keys take no part");
         }
         if (!UTF_8.newEncoder().canEncode(key)) {
             throw wrong("has a key with half of a surrogate pair");

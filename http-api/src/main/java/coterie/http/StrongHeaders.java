@@ -70,7 +70,8 @@ final class StrongHeaders {
             if (headers.contains(name)) {
                 throw RequestRefused.badRequest(
                         name
-                                + " belongs to a request to one key; a transaction has its conditions in the body and its id in the path");
+                                + " belongs to a request to one key; a transaction has its conditions"
+                                + " in the body and its id in the path");
             }
         }
     }

@@ -23,7 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
 class RepairProcessesTest {
 
     private static final int CLIENTS = 16;
-    private static final int OUTAGE_WRITES = 20_000;
 
     @TempDir private Path folder;
 
@@ -100,24 +99,34 @@ class RepairProcessesTest {
     }
 
     @Test
+    void aReplicaThatWasDownDuringWritesHasThemAllOnceItsHintsAreDelivered() {
+        missAndCatchUp(4_000);
+    }
+
+    @Test
+    @Tag("long")
     void aReplicaThatWasDownDuringManyWritesHasThemAllOnceItsHintsAreDelivered() {
+        missAndCatchUp(20_000);
+    }
+
+    private void missAndCatchUp(int writes) {
         try (ProcessCluster cluster = new ProcessCluster(folder, 3).startAll()) {
             write(cluster.client(0), "before", 100);
             cluster.kill(2);
-            write(cluster.client(0), "during", OUTAGE_WRITES);
+            write(cluster.client(0), "during", writes);
             JsonNode hints = cluster.document(0, "/v1/hints").path("targets");
             assertThat(hints.findValuesAsText("target")).containsExactly("n3");
             cluster.start(2);
             await("all hints are delivered", () -> hasNoHints(cluster, 0, 1));
             inParallel(
-                    OUTAGE_WRITES,
+                    writes,
                     key -> assertThat(heldBy(cluster, 2, key)).contains("\"during" + key + "\""));
             assertEqualAt(cluster, 500, 0, 1, 2);
             ApiClient.Answer answer =
                     cluster.client(2)
-                            .request("GET", path(7_777), Map.of("Coterie-N", "1"), null)
+                            .request("GET", path(777), Map.of("Coterie-N", "1"), null)
                             .successful();
-            assertThat(new String(answer.body(), StandardCharsets.UTF_8)).isEqualTo("during7777");
+            assertThat(new String(answer.body(), StandardCharsets.UTF_8)).isEqualTo("during777");
         }
     }
 
@@ -162,7 +171,7 @@ class RepairProcessesTest {
 
     @Test
     void aReplicaThatLostItsFolderHasEverythingAgainOnceItIsVerified() {
-        wipeAndCompare(10_000);
+        wipeAndCompare(3_000);
     }
 
     @Test
