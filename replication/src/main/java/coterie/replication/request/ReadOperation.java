@@ -71,7 +71,6 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
         this.terms = terms;
         this.listener = listener;
         PreferenceList list = shard.rings().replicas(request.key(), terms.n());
-
         this.round = Round.of(List.of(list), terms);
         this.order = shard.inOrderOfAsking(round.primaries());
         this.wanted = round.quorum().required();
@@ -353,6 +352,7 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
         Siblings merged = replies.merged();
         List<NodeId> behind = replies.behind(merged);
         if (round.isJoint()) {
+            // Those that only an earlier n names get no new copies.
             behind.retainAll(round.primaries().subList(0, round.quorum().n()));
         }
         if (!behind.isEmpty() && shard().underWay().mayRepair()) {

@@ -46,7 +46,6 @@ final class StrongCoordinator {
 
     /** Carries out a client's request. */
     void request(StrongRequest request, Consumer<RegisterOutcome> client) {
-
         if (request.isRead()) {
             read(request, request.fence() == null ? LOOKS : 1, client);
         } else {

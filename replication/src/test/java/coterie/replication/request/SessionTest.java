@@ -101,25 +101,35 @@ class SessionTest {
                 : List.of("refused");
     }
 
-    @Test
-    void aReplicaThatMissedTheLastWriteStillDeletesItAndLeavesNoTombstoneBesideTheNext() {
+    /** With an earlier n of 2 a read asks all three, and needs no write-back to the third. */
+    private void theThirdMissesAll(Conflict conflict) {
+        set(2, conflict, false);
+        set(3, conflict, false);
         miss(2);
+    }
+
+    @Test
+    void aReplicaThatMissedAWriteStillDeletesIt() {
+        theThirdMissesAll(Conflict.SIBLINGS);
         write(0, put("first", Kind.SESSION));
-        miss(0);
         write(2, put(null, Kind.SESSION));
-        assertThat(troupe.held(places.get(1), KEY).siblings().isAbsent()).isTrue();
-        miss();
-        write(0, put("anew", Kind.SESSION));
+
+        assertThat(read(3, Kind.SESSION)).containsExactly("deleted");
+    }
+
+    @Test
+    void aReplicaThatMissedADeleteLeavesNoTombstoneBesideTheNextValue() {
+        theThirdMissesAll(Conflict.SIBLINGS);
+        write(0, put(null, Kind.SESSION));
+        write(2, put("anew", Kind.SESSION));
 
         assertThat(read(3, Kind.SESSION)).containsExactly("anew");
     }
 
     @Test
     void aWriteBeatsAnEarlierOneWhoseClockWasFarAhead() {
-        set(3, Conflict.LAST_WRITE_WINS, false);
-        miss(2);
+        theThirdMissesAll(Conflict.LAST_WRITE_WINS);
         write(0, put("ahead", Kind.SESSION).having(CausalContext.EMPTY, Long.MAX_VALUE / 2));
-        miss();
         write(2, put("later", Kind.SESSION));
 
         assertThat(read(3, Kind.SESSION)).containsExactly("later");

@@ -18,6 +18,7 @@ import coterie.replication.message.Message;
 import coterie.replication.message.RepairRequest;
 import coterie.replication.message.Reply;
 import coterie.replication.message.Request;
+import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.version.Content;
@@ -30,8 +31,8 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 
 /**
- * Sessions that wander over five whole nodes, through lost messages, cuts, crashes, a lost disk and
- * changes of n.
+ * Sessions that wander over five whole nodes, through lost messages, cuts, crashes, a lost disk, a
+ * join and changes of n.
  */
 final class SessionWorld {
 
@@ -129,7 +130,27 @@ final class SessionWorld {
             case 9 -> restart(NODES, false);
             // Hints and anti-entropy mostly get nowhere, or they would hide every mistake.
             case 10, 11, 12 -> repairs = random.nextInt(4) == 0;
+            case 13 -> changeRing();
             default -> {}
+        }
+    }
+
+    /** Lets a sixth node join, one step at a time, so that requests meet each step. */
+    private void changeRing() {
+        heal();
+        if (troupe.membership().undertaking() != null) {
+            troupe.onArrival((_, _) -> true);
+            troupe.allMayFetch();
+            for (int turn = 0; turn < 100 && troupe.fetchesLeft() > 0; turn++) {
+                troupe.pass(50);
+            }
+            troupe.onArrival(this::arrives);
+            if (troupe.fetchesLeft() == 0) {
+                troupe.advance();
+            }
+        } else if (troupe.membership().epoch().equals(Epoch.FIRST)) {
+            troupe.join("n6");
+            troupe.start("n6");
         }
     }
 
