@@ -18,7 +18,6 @@ import org.jspecify.annotations.Nullable;
 final class StrongRoutes {
 
     private final StrongKeys keys;
-
     private final ListRoute list;
     private final RequestMeter meter;
     private final StrongAdmission admission;
@@ -31,7 +30,6 @@ final class StrongRoutes {
             StrongAdmission admission,
             ContentReader contents) {
         this.keys = keys;
-
         this.list = list;
         this.meter = meter;
         this.admission = admission;

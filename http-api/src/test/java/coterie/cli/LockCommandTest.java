@@ -202,7 +202,6 @@ class LockCommandTest {
                         .redirectErrorStream(true)
                         .start();
         try {
-
             assertThat(new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
                     .isEmpty();
             assertThat(process.waitFor()).isEqualTo(9);

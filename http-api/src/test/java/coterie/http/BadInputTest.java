@@ -187,7 +187,6 @@ class BadInputTest {
 
     @Test
     void whatComesLaterSaysSo() {
-
         assertProblem(api.request("GET", "/"), 501, "not-implemented");
     }
 

@@ -25,7 +25,6 @@ final class WriteBack extends ReplicationOperation {
     private final Siblings merged;
     private final Replies replies;
     private final int copies;
-
     private final Consumer<Failure.@Nullable QuorumNotMet> listener;
     private Round round;
 

@@ -88,14 +88,12 @@ final class StrongClients {
         NodeProcess process = cluster.servers().get(random.nextInt(cluster.servers().size()));
         ClientRequest request =
                 new ClientRequest(cluster, process, key + " " + asked.change(), timeoutNanos);
-
         process.node()
                 .strongKeys()
                 .strong(
                         new StrongRequest(key, asked.change(), null, timeoutNanos),
                         request.answer(outcome -> {
                             history(key).heard(asked, outcome, now());
-
                             done.accept(!(outcome instanceof Failure));
                         }));
         request.ifNeverAnswered(() -> done.accept(false));
