@@ -6,9 +6,9 @@ import coterie.replication.register.Version;
 import coterie.replication.shard.Environment;
 import coterie.replication.transaction.RecordKey.Stored;
 import coterie.ring.Key;
+import coterie.storage.version.Content;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
@@ -42,7 +42,8 @@ public final class Cleanup {
             if (before != null) {
                 before.cancel();
             }
-            if (!Objects.requireNonNull(change.content()).contentType().equals(State.EXPIRING)) {
+            Content content = change.content();
+            if (content != null && !content.contentType().equals(State.EXPIRING)) {
                 watched.put(
                         key,
                         site.environment()

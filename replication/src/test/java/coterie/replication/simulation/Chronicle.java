@@ -5,6 +5,7 @@ import coterie.consensus.ProposalId;
 import coterie.consensus.Slot;
 import coterie.consensus.Voters;
 import coterie.consensus.paxos.DurableState;
+import coterie.consensus.paxos.Vote;
 import coterie.replication.agreed.AgreedCodec;
 import coterie.replication.agreed.AgreedState;
 import coterie.ring.Epoch;
@@ -19,6 +20,7 @@ import coterie.storage.codec.MalformedException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -40,6 +42,7 @@ final class Chronicle {
     private final TreeMap<Epoch, Topology> topologies = new TreeMap<>();
     private final Map<NodeId, Slot> reached = new TreeMap<>();
     private final Map<NodeId, Slot> saved = new TreeMap<>();
+    private final Map<Vote, Map<NodeId, Long>> ballots = new LinkedHashMap<>();
     private final List<Consumer<Membership>> onEpoch = new ArrayList<>();
     private AgreedState latest;
     private Voters voters;
@@ -61,12 +64,37 @@ final class Chronicle {
         if (!state.entries().isEmpty()) {
             saved.put(node, state.entries().lastKey());
         }
+        Vote vote = state.accepted();
+        if (vote != null) {
+            ballots.computeIfAbsent(vote, _ -> new TreeMap<>()).put(node, state.incarnation());
+        }
         Slot covered = state.snapshot().slot();
+        if (covered.equals(states.lastKey().next())) {
+            countVotes(node, covered);
+        }
+
         AgreedState then = states.get(covered);
         findings.require(
-                then == null || isSame(then, state.snapshot().state().toArray()),
+                then != null && isSame(then, state.snapshot().state().toArray()),
                 Rule.ONE_DECISION,
                 node + " has another state at slot " + covered);
+    }
+
+    /**
+     * A snapshot can reach a disk before its last entry does, so the saved votes tell what was
+     * chosen.
+     */
+    private void countVotes(NodeId node, Slot slot) {
+        Voters entitled = voters;
+        ballots.forEach((vote, cast) -> {
+            long valid =
+                    cast.entrySet().stream()
+                            .filter(one -> entitled.admits(one.getKey(), one.getValue()))
+                            .count();
+            if (vote.slot().equals(slot) && valid >= entitled.majority()) {
+                learned(node, slot, vote.entry());
+            }
+        });
     }
 
     private static boolean isSame(AgreedState state, byte[] other) {

@@ -70,6 +70,11 @@ class StrongKeysSimulationTest {
     }
 
     @Test
+    void aNodeMayBeginWithASlotThatNoOtherDiskHasAsChosenYet() {
+        run(29_525, 29_525);
+    }
+
+    @Test
     @Tag("long")
     void everyHistoryOfManySeedsIsExplainedByAnOrder() {
         run(Long.getLong("strong.first", 1), Long.getLong("strong.last", LONG_SEEDS));
