@@ -26,8 +26,10 @@
         <module>consensus</module>
         <module>storage</module>
         <module>replication</module>
+        <module>client</module>
         <module>http-api</module>
         <module>benchmarks</module>
+        <module>packaging</module>
     </modules>
 
     <properties>
@@ -48,10 +50,13 @@
         <juniversalchardet.version>2.5.2</juniversalchardet.version>
         <junit.version>6.1.3</junit.version>
         <lmdbjava.version>0.9.3</lmdbjava.version>
+        <logback.version>1.6.10</logback.version>
         <micrometer.version>1.17.2</micrometer.version>
         <nullaway.version>0.14.3</nullaway.version>
+        <opentelemetry.version>1.69.1</opentelemetry.version>
         <picocli.version>4.7.7</picocli.version>
         <slf4j.version>2.0.17</slf4j.version>
+        <spring-security.version>7.2.1</spring-security.version>
         <vertx.version>5.2.0</vertx.version>
 
         <!-- Tests tagged "long" run under -Plong only. -->
@@ -61,10 +66,16 @@
             --add-exports=java.base/sun.nio.ch=ALL-UNNAMED --enable-native-access=ALL-UNNAMED
             --sun-misc-unsafe-memory-access=allow</jvm.access.flags>
         <tests.jvm.flags/>
+        <fuzz.inputs>2000</fuzz.inputs>
     </properties>
 
     <dependencyManagement>
         <dependencies>
+            <dependency>
+                <groupId>io.coterie</groupId>
+                <artifactId>coterie-client</artifactId>
+                <version>${project.version}</version>
+            </dependency>
             <dependency>
                 <groupId>io.coterie</groupId>
                 <artifactId>coterie-ring</artifactId>
@@ -208,9 +219,21 @@
                 <version>${slf4j.version}</version>
             </dependency>
             <dependency>
-                <groupId>org.slf4j</groupId>
-                <artifactId>slf4j-simple</artifactId>
-                <version>${slf4j.version}</version>
+                <groupId>ch.qos.logback</groupId>
+                <artifactId>logback-classic</artifactId>
+                <version>${logback.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>org.springframework.security</groupId>
+                <artifactId>spring-security-crypto</artifactId>
+                <version>${spring-security.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>io.opentelemetry</groupId>
+                <artifactId>opentelemetry-bom</artifactId>
+                <version>${opentelemetry.version}</version>
+                <type>pom</type>
+                <scope>import</scope>
             </dependency>
         </dependencies>
     </dependencyManagement>
@@ -382,10 +405,14 @@
                 <configuration>
                     <argLine>${jvm.access.flags} -ea -Xmx1g -XX:+UseSerialGC ${tests.jvm.flags}</argLine>
                     <excludedGroups>${tests.excluded.tags}</excludedGroups>
+                    <!-- Tests of whole nodes mostly wait, for leases and probes. -->
+                    <forkCount>2</forkCount>
                     <trimStackTrace>false</trimStackTrace>
                     <systemPropertyVariables>
                         <!-- The repository's root, for tests that read its files or start ./coterie. -->
                         <coterie.root>${maven.multiModuleProjectDirectory}</coterie.root>
+                        <coterie.fork>fork-${surefire.forkNumber}</coterie.fork>
+                        <fuzz.inputs>${fuzz.inputs}</fuzz.inputs>
                     </systemPropertyVariables>
                 </configuration>
             </plugin>
@@ -398,6 +425,7 @@
             <id>long</id>
             <properties>
                 <tests.excluded.tags/>
+                <fuzz.inputs>1000000</fuzz.inputs>
             </properties>
         </profile>
         <profile>

@@ -15,6 +15,10 @@
     <dependencies>
         <dependency>
             <groupId>io.coterie</groupId>
+            <artifactId>coterie-client</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>io.coterie</groupId>
             <artifactId>coterie-replication</artifactId>
         </dependency>
         <dependency>
@@ -66,8 +70,31 @@
             <artifactId>slf4j-api</artifactId>
         </dependency>
         <dependency>
-            <groupId>org.slf4j</groupId>
-            <artifactId>slf4j-simple</artifactId>
+            <groupId>ch.qos.logback</groupId>
+            <artifactId>logback-classic</artifactId>
+        </dependency>
+        <!-- For bcrypt; it needs nothing else of Spring. -->
+        <dependency>
+            <groupId>org.springframework.security</groupId>
+            <artifactId>spring-security-crypto</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>io.opentelemetry</groupId>
+            <artifactId>opentelemetry-sdk-trace</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>io.opentelemetry</groupId>
+            <artifactId>opentelemetry-exporter-otlp</artifactId>
+            <exclusions>
+                <exclusion>
+                    <groupId>io.opentelemetry</groupId>
+                    <artifactId>opentelemetry-exporter-sender-okhttp</artifactId>
+                </exclusion>
+            </exclusions>
+        </dependency>
+        <dependency>
+            <groupId>io.opentelemetry</groupId>
+            <artifactId>opentelemetry-exporter-sender-jdk</artifactId>
             <scope>runtime</scope>
         </dependency>
         <dependency>
@@ -91,6 +118,11 @@
             <groupId>io.coterie</groupId>
             <artifactId>coterie-replication</artifactId>
             <type>test-jar</type>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>io.netty</groupId>
+            <artifactId>netty-pkitesting</artifactId>
             <scope>test</scope>
         </dependency>
     </dependencies>

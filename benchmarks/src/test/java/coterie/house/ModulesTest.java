@@ -91,6 +91,18 @@ class ModulesTest {
     }
 
     @Test
+    void theClientKnowsJacksonAlone() {
+        classes()
+                .that(inModule("client"))
+                .should()
+                .onlyDependOnClassesThat(
+                        inModule("client")
+                                .or(JDK_AND_JSPECIFY)
+                                .or(resideInAPackage("com.fasterxml.jackson..")))
+                .check(product);
+    }
+
+    @Test
     void nothingOfTheProductKnowsTheBenchmarks() {
         noClasses()
                 .that(inModule("http-api"))

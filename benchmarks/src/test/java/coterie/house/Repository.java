@@ -20,14 +20,21 @@ final class Repository {
 
     /** From the inside out. */
     static final List<String> MODULES =
-            List.of("ring", "consensus", "storage", "replication", "http-api", "benchmarks");
+            List.of(
+                    "ring",
+                    "consensus",
+                    "storage",
+                    "replication",
+                    "client",
+                    "http-api",
+                    "benchmarks");
 
     private Repository() {}
 
     /** Every Java source of every module, tests included, in the order of their paths. */
     static List<Path> sources() {
         List<Path> sources = new ArrayList<>();
-        for (String module : MODULES) {
+        for (String module : Stream.concat(MODULES.stream(), Stream.of("packaging")).toList()) {
             try (Stream<Path> files = Files.walk(ROOT.resolve(module).resolve("src"))) {
                 files.filter(file -> file.toString().endsWith(".java"))
                         .sorted()

@@ -53,6 +53,8 @@ class TidyTest {
                     "consensus",
                     "storage",
                     "replication",
+                    "client",
+                    "packaging",
                     "http-api",
                     "benchmarks",
                     "target");

@@ -1,45 +1,89 @@
 package coterie.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import coterie.client.Coterie;
+import coterie.client.CoterieException;
+import coterie.client.Request;
+import coterie.client.Response;
 import coterie.http.PercentText;
-import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
-import java.net.HttpURLConnection;
-import java.net.InetAddress;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** Speaks the HTTP API. Safe from any thread; a call blocks until its answer is there. */
+/**
+ * The Java client as commands use it. Safe from any thread; a call blocks until its answer is
+ * there.
+ */
 final class ApiClient {
 
     static final String OBJECT_DOCUMENT = "application/vnd.coterie.object+json";
 
-    private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
-
     /** Beyond the longest time that a request may ask for. */
-    private static final int READ_TIMEOUT_MILLIS = 70_000;
+    private static final Duration PATIENCE = Duration.ofSeconds(70);
 
-    private final String url;
+    private final Coterie client;
 
     /**
      * @param url of any node, as {@code http://HOST:PORT}
      */
     ApiClient(String url) {
+        this(builder(url).build());
+    }
+
+    ApiClient(Coterie client) {
         // The JDK's client logs; whoever sets the logging up first should not be one of many
         // threads.
         LoggerFactory.getILoggerFactory();
-        // A zone's % stands as %25 in a URL (RFC 6874), but not for the JDK.
-        this.url = url.replaceFirst("/$", "").replaceFirst("(\\[[^]]*)%25", "$1%");
+        this.client = client;
+    }
+
+    /** A command tries each node once, and leaves the rest to whoever runs it. */
+    static Coterie.Builder builder(String... urls) {
+        return Coterie.builder(urls).patience(PATIENCE).attempts(urls.length);
+    }
+
+    /** The same with a header on each request. */
+    ApiClient with(String header, String value) {
+        return new ApiClient(client.with(header, value));
+    }
+
+    /** The same for a member, by its {@code HOST:PORT}. */
+    ApiClient at(String address) {
+        if (address.isEmpty()) {
+            throw new ProblemException(
+                    "unreachable: a member has never said where it serves clients");
+        }
+        return new ApiClient(client.at(address));
+    }
+
+    /**
+     * The address of each member that is not given up, by its id; empty where it has never said
+     * one.
+     */
+    SortedMap<String, String> members() {
+        SortedMap<String, String> members = new TreeMap<>();
+        for (JsonNode member : document("/v1/cluster").path("members")) {
+            if (!member.path("state").asText().equals("removed")) {
+                members.put(member.path("id").asText(), member.path("http").asText(""));
+            }
+        }
+        return members;
+    }
+
+    /** The cluster's id. */
+    String cluster() {
+        return document("/v1/cluster").path("cluster").asText();
+    }
+
+    JsonNode document(String target) {
+        return KeyPages.parse(get(target).successful().body());
     }
 
     /**
@@ -82,9 +126,7 @@ final class ApiClient {
      */
     Answer request(
             String method, String target, Map<String, String> headers, byte @Nullable [] body) {
-        return method.equals("PATCH")
-                ? patch(target, headers, body == null ? new byte[0] : body)
-                : begin(method, target, headers, body).get();
+        return begin(method, target, headers, body).get();
     }
 
     /**
@@ -95,104 +137,43 @@ final class ApiClient {
      */
     Supplier<Answer> begin(
             String method, String target, Map<String, String> headers, byte @Nullable [] body) {
+        Response response =
+                open(new Request(method, target, headers, body == null ? new byte[0] : body));
+        return () -> answer(response);
+    }
+
+    /** The body of a long answer. */
+    InputStream download(String target) {
+        Response response = open(Request.of("GET", target));
+        if (response.status() >= 400) {
+            throw ProblemException.of(answer(response));
+        }
+        return response.stream();
+    }
+
+    private Response open(Request request) {
         try {
-            HttpURLConnection connection =
-                    (HttpURLConnection) URI.create(url + target).toURL().openConnection();
-            connection.setRequestMethod(method);
-            connection.setInstanceFollowRedirects(false);
-            connection.setUseCaches(false);
-            connection.setConnectTimeout(CONNECT_TIMEOUT_MILLIS);
-            connection.setReadTimeout(READ_TIMEOUT_MILLIS);
-            headers.forEach(connection::setRequestProperty);
-            if (body != null) {
-                connection.setDoOutput(true);
-                // Without it the JDK would silently send a write twice where a connection breaks.
-                connection.setFixedLengthStreamingMode(body.length);
-                try (OutputStream out = connection.getOutputStream()) {
-                    out.write(body);
-                }
-            }
-            if (connection.getResponseCode() < HttpURLConnection.HTTP_OK) {
-                // The JDK makes a number of whatever has come before a connection broke.
-                throw new IOException("the answer is cut short, or is not HTTP");
-            }
-            return () -> answer(connection);
-        } catch (IOException | IllegalArgumentException e) {
-            throw new UnreachableException(url + ": " + reason(e), e);
+            return client.open(request).join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof CoterieException silence
+                    ? new UnreachableException(silence.detail(), e)
+                    : e;
+        } catch (IllegalArgumentException e) {
+            throw new ProblemException("bad-request: " + e.getMessage());
         }
     }
 
-    /** The JDK's older client, quick to start, knows no PATCH. */
-    private Answer patch(String target, Map<String, String> headers, byte[] body) {
-        try (HttpClient client =
-                HttpClient.newBuilder()
-                        .version(HttpClient.Version.HTTP_1_1)
-                        .connectTimeout(Duration.ofMillis(CONNECT_TIMEOUT_MILLIS))
-                        .build()) {
-            HttpRequest.Builder request =
-                    HttpRequest.newBuilder(withKnownHost(URI.create(url + target)))
-                            .timeout(Duration.ofMillis(READ_TIMEOUT_MILLIS))
-                            .method("PATCH", HttpRequest.BodyPublishers.ofByteArray(body));
-            headers.forEach(request::header);
-            HttpResponse<byte[]> response =
-                    client.send(request.build(), HttpResponse.BodyHandlers.ofByteArray());
+    private static Answer answer(Response response) {
+        try {
             return new Answer(
-                    response.statusCode(),
-                    null,
-                    null,
-                    response.headers().firstValue("Content-Type").orElse(null),
+                    response.status(),
+                    response.header("Coterie-Context"),
+                    response.header("ETag"),
+                    response.header("Content-Type"),
                     response.body());
-        } catch (IOException | IllegalArgumentException e) {
-            throw new UnreachableException(url + ": " + reason(e), e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new UnreachableException(url + ": interrupted", e);
+        } catch (CoterieException e) {
+            throw new UnreachableException(e.detail(), e);
         }
-    }
-
-    /** The later client takes no host with a _ in its name, so that it gets the address instead. */
-    private static URI withKnownHost(URI uri) throws IOException {
-        if (uri.getHost() != null) {
-            return uri;
-        }
-        String name = uri.toURL().getHost();
-        String address = InetAddress.getByName(name).getHostAddress();
-        String host = address.indexOf(':') < 0 ? address : "[" + address + "]";
-        return URI.create(uri.toString().replaceFirst(Pattern.quote(name), host));
-    }
-
-    private static String reason(Exception e) {
-        String message = e.getMessage();
-        return message == null ? e.getClass().getSimpleName() : message;
-    }
-
-    private Answer answer(HttpURLConnection connection) {
-        try {
-            int status = connection.getResponseCode();
-            try (InputStream in =
-                    status >= 400 ? connection.getErrorStream() : connection.getInputStream()) {
-                return new Answer(
-                        status,
-                        connection.getHeaderField("Coterie-Context"),
-                        connection.getHeaderField("ETag"),
-                        connection.getContentType(),
-                        in == null ? new byte[0] : body(in, connection.getContentLength()));
-            }
-        } catch (IOException e) {
-            throw new UnreachableException(url + ": " + reason(e), e);
-        }
-    }
-
-    /** Where its length is known, a long body takes no more memory than that. */
-    private static byte[] body(InputStream in, int length) throws IOException {
-        if (length < 0) {
-            return in.readAllBytes();
-        }
-        byte[] body = new byte[length];
-        if (in.readNBytes(body, 0, length) < length) {
-            throw new IOException("the answer is cut short");
-        }
-        return body;
     }
 
     /** A bucket's properties. */

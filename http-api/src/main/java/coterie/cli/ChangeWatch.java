@@ -38,7 +38,7 @@ final class ChangeWatch {
     }
 
     @SuppressWarnings("SystemConsoleNull") // since JDK 25 it is null again where there is none
-    private static boolean isTerminal() {
+    static boolean isTerminal() {
         var console = System.console();
         return console != null && console.isTerminal();
     }
@@ -116,7 +116,7 @@ final class ChangeWatch {
         nodes.add(answered);
         for (JsonNode member : cluster.path("members")) {
             if (member.hasNonNull("http")) {
-                nodes.add(new ApiClient("http://" + member.get("http").asText()));
+                nodes.add(answered.at(member.get("http").asText()));
             }
         }
     }

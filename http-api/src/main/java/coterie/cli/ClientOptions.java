@@ -1,10 +1,23 @@
 package coterie.cli;
 
+import coterie.client.Codec;
+import coterie.client.Coterie;
+import coterie.config.FileProblem;
+import coterie.security.Pem;
+import coterie.security.Secrets;
+import java.io.IOException;
 import java.net.MalformedURLException;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -23,13 +36,85 @@ final class ClientOptions {
     @Option(
             names = "--url",
             paramLabel = "URL",
-            description = "the address of any node (default: $COTERIE_URL, or " + DEFAULT_URL + ")")
+            description =
+                    "the address of any node, or of several with commas between them (default: $COTERIE_URL, or "
+                            + DEFAULT_URL
+                            + ")")
     private @Nullable String url;
 
+    @Option(
+            names = "--token-file",
+            paramLabel = "FILE",
+            description = "a file with the token (default: the token in $COTERIE_TOKEN)")
+    private @Nullable Path tokenFile;
+
+    @Option(
+            names = "--ca",
+            paramLabel = "FILE",
+            description =
+                    "the authorities to trust for https, in PEM (default: $COTERIE_CA, or the system's)")
+    private @Nullable Path ca;
+
+    @Option(names = "--cert", paramLabel = "FILE", description = "a client certificate, in PEM")
+    private @Nullable Path cert;
+
+    @Option(names = "--cert-key", paramLabel = "FILE", description = "its private key, in PEM")
+    private @Nullable Path certKey;
+
     ApiClient client() {
+        return new ApiClient(builder().build());
+    }
+
+    Coterie.Builder builder() {
+        Coterie.Builder builder = ApiClient.builder(urls());
+        String token = System.getenv("COTERIE_TOKEN");
+        String named = System.getenv("COTERIE_CA");
+        Path authorities = ca != null || named == null ? ca : Path.of(named);
+        try {
+            if (tokenFile != null) {
+                builder.token(read(tokenFile, Secrets::read).lines().getFirst());
+            } else if (token != null && !token.isBlank()) {
+                builder.token(token);
+            }
+            return authorities == null && cert == null && certKey == null
+                    ? builder
+                    : builder.tls(tls(authorities));
+        } catch (GeneralSecurityException | IllegalArgumentException e) {
+            throw new ParameterException(command.commandLine(), e.getMessage(), e);
+        }
+    }
+
+    private SSLContext tls(@Nullable Path authorities) throws GeneralSecurityException {
+        KeyManager[] keys = null;
+        if (cert != null && certKey != null) {
+            List<X509Certificate> chain = read(cert, Pem::certificates);
+            keys = read(certKey, file -> Pem.keys(chain, file)).getKeyManagers();
+        } else if (cert != null || certKey != null) {
+            throw new ParameterException(
+                    command.commandLine(), "--cert and --cert-key need each other");
+        }
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(
+                keys,
+                authorities == null ? null : read(authorities, Pem::authorities).getTrustManagers(),
+                null);
+        return context;
+    }
+
+    private <T> T read(Path file, Codec.Conversion<Path, T> reader) {
+        try {
+            return reader.apply(file);
+        } catch (IOException e) {
+            throw new ParameterException(
+                    command.commandLine(), "cannot use " + file + ": " + FileProblem.reason(e), e);
+        }
+    }
+
+    private String[] urls() {
         String environment = System.getenv("COTERIE_URL");
         String given = url != null ? url : environment != null ? environment : DEFAULT_URL;
-        if (!isUrl(given)) {
+        String[] urls = given.split(",", -1);
+        if (!Arrays.stream(urls).allMatch(ClientOptions::isUrl)) {
             throw new ParameterException(
                     command.commandLine(),
                     (url != null ? "--url" : "COTERIE_URL")
@@ -37,7 +122,7 @@ final class ClientOptions {
                             + given
                             + "' is not http://HOST:PORT");
         }
-        return new ApiClient(given);
+        return urls;
     }
 
     private static boolean isUrl(String text) {

@@ -1,11 +1,14 @@
 package coterie.cli;
 
 import coterie.config.FileProblem;
+import coterie.config.Setting;
+import coterie.config.SettingSources;
 import coterie.config.Settings;
 import coterie.ring.NodeId;
 import coterie.server.LocalCluster;
 import coterie.server.Server;
 import coterie.server.StartException;
+import coterie.telemetry.Logging;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -18,6 +21,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -61,11 +65,7 @@ final class DevCommand implements Subcommand {
                     "keep the data in this folder (default: a temporary one, removed at the end)")
     private @Nullable Path data;
 
-    @Option(
-            names = "--config",
-            paramLabel = "FILE",
-            description = "a YAML file with settings (default: $COTERIE_CONFIG)")
-    private @Nullable Path config;
+    @Mixin private final NodeOptions options = new NodeOptions();
 
     @Override
     public Integer call() throws StartException, InterruptedException, IOException {
@@ -82,8 +82,12 @@ final class DevCommand implements Subcommand {
                             + MAX_PORT
                             + " for each node");
         }
-        Settings settings =
-                Settings.from(NodeProcess.sources(config, command.commandLine().getParseResult()));
+        SettingSources sources = options.sources();
+        if (!sources.has(Setting.LOCAL_HOSTS)) {
+            sources.flag(Setting.LOCAL_HOSTS, "true");
+        }
+        Settings settings = Settings.from(sources);
+        Logging.follow(settings.telemetry());
         Path given = data;
         Path folder = given != null ? given : temporary();
         if (given == null) {

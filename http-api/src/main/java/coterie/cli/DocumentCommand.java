@@ -32,6 +32,10 @@ abstract class DocumentCommand implements Subcommand {
         return 0;
     }
 
+    final ApiClient client() {
+        return client.client();
+    }
+
     /** Prints the document for people. */
     abstract void print(JsonNode document, Console console);
 }

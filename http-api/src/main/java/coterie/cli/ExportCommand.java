@@ -1,6 +1,7 @@
 package coterie.cli;
 
 import coterie.http.PercentText;
+import coterie.http.ProblemCode;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -10,6 +11,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -38,24 +40,41 @@ final class ExportCommand implements Subcommand {
 
     @Override
     public Integer call() {
-        ApiClient api = client.client();
-        KeySpace space = strong.space();
+        try (Console console = new Console()) {
+            export(
+                    client.client(),
+                    strong.space(),
+                    pages,
+                    replies.r(),
+                    new Output(console::write, null, _ -> {}));
+        }
+        return 0;
+    }
+
+    /**
+     * Where a bucket's lines go.
+     *
+     * @param after the key behind which they begin, or null
+     * @param paged hears the keys of each page once its lines are written
+     */
+    record Output(Consumer<byte[]> bytes, @Nullable String after, Consumer<List<String>> paged) {}
+
+    static void export(
+            ApiClient api, KeySpace space, KeyPages pages, @Nullable String r, Output out) {
         Map<String, String> lists = new LinkedHashMap<>();
         Map<String, String> reads = new LinkedHashMap<>();
         if (space == KeySpace.ORDINARY) {
-            String r = replies.r();
+
             reads.put("Accept", ApiClient.OBJECT_DOCUMENT);
             ClientOptions.Consistency.put(reads, "Coterie-R", r);
             // Keys are listed as completely as values are read.
             lists.put(
                     "Coterie-R", r != null ? r : api.properties(pages.bucket()).path("r").asText());
         }
-        try (Console console = new Console();
-                ExecutorService readers = Executors.newFixedThreadPool(CONCURRENT_READS)) {
-            Export export = new Export(api, space, pages.bucket(), reads, readers, console);
-            pages.forEach(api, space, lists, export::print);
+        try (ExecutorService readers = Executors.newFixedThreadPool(CONCURRENT_READS)) {
+            Export export = new Export(api, space, pages.bucket(), reads, readers, out);
+            pages.forEach(api, space, lists, out.after(), export::print);
         }
-        return 0;
     }
 
     private record Export(
@@ -64,7 +83,7 @@ final class ExportCommand implements Subcommand {
             String bucket,
             Map<String, String> headers,
             ExecutorService readers,
-            Console console) {
+            Output out) {
 
         /** Prints the keys' documents in their order. */
         void print(List<String> keys) {
@@ -75,8 +94,17 @@ final class ExportCommand implements Subcommand {
                     String next = keys.get(asked++);
                     begun.add(readers.submit(() -> begin(next)));
                 }
-                print(key, answer(key, begun.remove()));
+                ApiClient.Answer answer = answer(key, begun.remove());
+                if (answer.status() == ProblemCode.OVERLOADED.status()) {
+                    // The values that wait at the node may be what fills its allowance.
+                    for (; !begun.isEmpty(); asked--) {
+                        var _ = answer(key, begun.remove());
+                    }
+                    answer = begin(key).get();
+                }
+                print(key, answer);
             }
+            out.paged().accept(keys);
         }
 
         private Supplier<ApiClient.Answer> begin(String key) {
@@ -97,11 +125,12 @@ final class ExportCommand implements Subcommand {
         /** A key that has been deleted meanwhile has no line. */
         private void print(String key, ApiClient.Answer answer) {
             if (answer.successfulOrAbsent().status() != 404) {
-                console.write(
-                        space == KeySpace.STRONG
-                                ? StrongLine.of(bucket, PercentText.decode(key), answer)
-                                : ObjectLine.of(answer.body()));
-                console.line("");
+                out.bytes()
+                        .accept(
+                                space == KeySpace.STRONG
+                                        ? StrongLine.of(bucket, PercentText.decode(key), answer)
+                                        : ObjectLine.of(answer.body()));
+                out.bytes().accept(new byte[] {'\n'});
             }
         }
     }

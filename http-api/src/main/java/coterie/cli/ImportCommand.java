@@ -97,12 +97,18 @@ final class ImportCommand implements Subcommand {
                         bucket,
                         consistency.headers(replies),
                         consistency.headers(acknowledgements));
-        try (InputStream in = open();
-                LineWriters writers = new LineWriters()) {
-            storeAll(in, writers, target);
+        try (InputStream in = open()) {
+            return importFrom(in, target);
         } catch (IOException e) {
             throw new ParameterException(
                     command.commandLine(), "cannot read " + file + ": " + FileProblem.reason(e), e);
+        }
+    }
+
+    /** Stores all lines, and returns the exit status. */
+    int importFrom(InputStream in, ImportedLine.Target target) throws IOException {
+        try (LineWriters writers = new LineWriters()) {
+            storeAll(in, writers, target);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

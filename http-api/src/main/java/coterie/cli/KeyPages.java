@@ -25,6 +25,13 @@ final class KeyPages {
     @Parameters(index = "0", paramLabel = "BUCKET", description = "the bucket")
     private String bucket = "";
 
+    KeyPages() {}
+
+    /** All keys of a bucket. */
+    KeyPages(String bucket) {
+        this.bucket = bucket;
+    }
+
     String bucket() {
         return bucket;
     }
@@ -39,7 +46,17 @@ final class KeyPages {
             KeySpace space,
             Map<String, String> headers,
             Consumer<List<String>> page) {
-        String after = null;
+        forEach(client, space, headers, null, page);
+    }
+
+    /** The same behind a key, or from the first where that is null. */
+    void forEach(
+            ApiClient client,
+            KeySpace space,
+            Map<String, String> headers,
+            @Nullable String from,
+            Consumer<List<String>> page) {
+        String after = from;
         do {
             StringBuilder target =
                     new StringBuilder(space.path(bucket)).append("?limit=").append(PAGE_KEYS);

@@ -110,9 +110,15 @@ public final class Main implements Runnable {
                         new KeysCommand(),
                         new ExportCommand(),
                         new ImportCommand(),
+                        new ExportAllCommand(),
+                        new ImportAllCommand(),
+                        new BackupCommand(),
+                        new RestoreCommand(),
                         new TransactionCommand(),
                         new LockCommand(),
                         new StatusCommand(),
+                        new TopCommand(),
+                        new VerifyCommand(),
                         new RingCommand(),
                         new LeaveCommand(),
                         new RemoveCommand(),
@@ -122,6 +128,11 @@ public final class Main implements Runnable {
                         new AcceptLossCommand(),
                         new RecoverCommand());
         clients.forEach(commands::addSubcommand);
+        CommandLine config = new CommandLine(new ConfigCommand());
+        addNode("check", new ConfigCommand.Check(), config);
+        addNode("print", new ConfigCommand.Print(), config);
+        commands.addSubcommand(config);
+        commands.addSubcommand(new TokenCommand());
         for (Subcommand subcommand : ServiceLoader.load(Subcommand.class)) {
             commands.addSubcommand(subcommand);
         }
@@ -143,7 +154,7 @@ public final class Main implements Runnable {
 
     private static void addNode(String name, Subcommand node, CommandLine commands) {
         CommandLine line = new CommandLine(node);
-        NodeProcess.addSettings(line, name.equals("serve"));
+        NodeProcess.addSettings(line, !name.equals("dev"));
         commands.addSubcommand(name, line);
     }
 
@@ -185,7 +196,7 @@ public final class Main implements Runnable {
     }
 
     private static String path(CommandLine line) {
-        return line.getParent() == null ? "" : line.getCommandName() + " ";
+        return line.getParent() == null ? "" : path(line.getParent()) + line.getCommandName() + " ";
     }
 
     private static int failed(Exception e, CommandLine line, ParseResult parsed) throws Exception {
@@ -197,6 +208,7 @@ public final class Main implements Runnable {
             case StartException start -> err.println("coterie: " + start.getMessage());
             case FileSystemException file ->
                     err.println("coterie: " + file.getFile() + ": " + FileProblem.reason(file));
+            case IOException failure -> err.println("coterie: " + FileProblem.reason(failure));
             case UncheckedIOException unchecked -> {
                 IOException cause = Objects.requireNonNull(unchecked.getCause());
                 err.println("coterie: " + FileProblem.reason(cause));
@@ -204,7 +216,9 @@ public final class Main implements Runnable {
             case InvalidPathException name ->
                     err.println("coterie: '" + name.getInput() + "' cannot be the name of a file");
             case InvalidSettingException invalid -> {
-                err.println("coterie: " + invalid.getMessage());
+                String.valueOf(invalid.getMessage())
+                        .lines()
+                        .forEach(mistake -> err.println("coterie: " + mistake));
                 return USAGE;
             }
             default -> throw e;

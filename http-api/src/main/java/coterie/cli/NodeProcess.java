@@ -1,22 +1,17 @@
 package coterie.cli;
 
-import coterie.config.InvalidSettingException;
 import coterie.config.Setting;
-import coterie.config.SettingSources;
 import coterie.server.Server;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
-import picocli.CommandLine.ParseResult;
 
 /** What the commands that run nodes have in common: their settings, and how their process ends. */
 final class NodeProcess {
@@ -57,28 +52,6 @@ final class NodeProcess {
                 .paramLabel("VALUE")
                 .description(setting.meaning().replace("%", "%%") + standard)
                 .build();
-    }
-
-    /**
-     * The settings from a file, the environment and the command's flags.
-     *
-     * @throws InvalidSettingException where one is unknown
-     */
-    static SettingSources sources(@Nullable Path file, ParseResult flags) {
-        SettingSources sources = new SettingSources();
-        String environment = System.getenv("COTERIE_CONFIG");
-        if (file != null || environment != null) {
-            sources.file(file != null ? file : Path.of(environment));
-        }
-        sources.environment(
-                System.getenv(), warning -> System.err.println("coterie: warning: " + warning));
-        for (Setting setting : Setting.values()) {
-            Object value = flags.matchedOptionValue("--" + setting.key(), null);
-            if (value != null) {
-                sources.flag(setting, value.toString());
-            }
-        }
-        return sources;
     }
 
     /**

@@ -1,19 +1,15 @@
 package coterie.cli;
 
-import coterie.config.Identity;
-import coterie.config.SettingSources;
-import coterie.config.Settings;
+import coterie.config.Configuration;
 import coterie.server.Farewell;
 import coterie.server.Server;
 import coterie.server.StartException;
+import coterie.telemetry.Logging;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
+import picocli.CommandLine.Mixin;
 
 @Command(
         name = "serve",
@@ -32,22 +28,12 @@ import picocli.CommandLine.Spec;
         sortOptions = false)
 final class ServeCommand implements Subcommand {
 
-    @Spec
-    @SuppressWarnings("NullAway.Init") // picocli sets it
-    private CommandSpec command;
-
-    @Option(
-            names = "--config",
-            paramLabel = "FILE",
-            description = "a YAML file with settings (default: $COTERIE_CONFIG)")
-    private @Nullable Path config;
+    @Mixin private final NodeOptions node = new NodeOptions();
 
     @Override
     public Integer call() throws StartException, InterruptedException, IOException {
-        SettingSources sources =
-                NodeProcess.sources(config, command.commandLine().getParseResult());
-        Settings settings = Settings.from(sources);
-        Identity identity = Identity.from(sources);
+        Configuration told = node.configuration();
+        Logging.follow(told.settings().telemetry());
         AtomicReference<@Nullable Server> running = new AtomicReference<>();
         NodeProcess.End end =
                 new NodeProcess.End(() -> {
@@ -58,7 +44,7 @@ final class ServeCommand implements Subcommand {
                 });
         try {
             Server.Host host = NodeProcess.host().with(farewell -> leave(farewell, end));
-            Server server = Server.start(identity, settings, host);
+            Server server = Server.start(told.identity(), told.settings(), host);
             running.set(server);
             if (server.awaitReady()) {
                 System.out.println("ready " + server.url());

@@ -94,15 +94,15 @@ final class StatusCommand extends DocumentCommand {
         return lines;
     }
 
-    private static ReplicationDebt debt(JsonNode cluster) {
+    private ReplicationDebt debt(JsonNode cluster) {
+        ApiClient any = client();
         ReplicationDebt debt = new ReplicationDebt();
         for (JsonNode member : cluster.path("members")) {
             String id = member.path("id").asText();
             String address = member.path("http").asText();
             try {
                 if (member.path("reachable").asBoolean() && member.hasNonNull("http")) {
-                    ApiClient client = new ApiClient("http://" + address);
-                    debt.add(id, KeyPages.parse(client.get("/v1/node").successful().body()));
+                    debt.add(id, any.at(address).document("/v1/node"));
                 } else {
                     debt.addSilent(id);
                 }

@@ -44,7 +44,7 @@ final class TableRecords implements Records {
     TableRecords(FileText text, String keyField) throws IOException {
         this.text = text;
         String head = line(text);
-        while (head.isBlank()) {
+        while (head.isBlank() && text.peek(0) >= 0) {
             text.skipLine();
             head = line(text);
         }

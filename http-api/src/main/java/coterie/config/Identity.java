@@ -5,6 +5,7 @@ import coterie.ring.Member;
 import coterie.ring.NodeId;
 import java.nio.file.Path;
 import java.util.Collections;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -49,37 +50,51 @@ public record Identity(
     /**
      * Reads and checks what the sources say.
      *
-     * @throws InvalidSettingException naming the first setting that is missing or not allowed
+     * @throws InvalidSettingException naming every setting that is missing or not allowed
      */
     public static Identity from(SettingSources sources) {
-        NodeId id = id(sources, Setting.ID, required(sources, Setting.ID));
-        Path data = Path.of(required(sources, Setting.DATA));
-        SortedMap<NodeId, HostPort> cluster = cluster(sources);
-        HostPort own = cluster.get(id);
-        if (own == null && !cluster.isEmpty()) {
-            throw sources.invalid(Setting.CLUSTER, "does not name this node, " + id);
+        Identity identity = read(new SettingValues(sources));
+        sources.refuseMistakes();
+        return Objects.requireNonNull(identity);
+    }
+
+    /** Null where a mistake was noted that leaves it open who the node is. */
+    static @Nullable Identity read(SettingValues values) {
+        SettingSources sources = values.sources();
+        NodeId id = sources.attempt(() -> id(sources, Setting.ID, required(sources, Setting.ID)));
+        Path data =
+                sources.attempt(() -> required(sources, Setting.DATA)) == null
+                        ? null
+                        : values.path(Setting.DATA);
+        SortedMap<NodeId, HostPort> cluster = sources.attempt(() -> cluster(sources));
+        HostPort own = id == null || cluster == null ? null : cluster.get(id);
+        if (own == null && id != null && cluster != null && !cluster.isEmpty()) {
+            values.refuse(Setting.CLUSTER, "does not name this node, " + id);
         }
-        Join join = join(sources);
-        HostPort peer = address(sources, Setting.PEER);
-        HostPort heard = peer != null ? peer : own;
-        if (heard == null) {
-            throw sources.invalid(Setting.PEER, "is missing: " + Setting.PEER.meaning());
+        Join join = join(values);
+        HostPort heard = sources.has(Setting.PEER) ? address(values, Setting.PEER) : own;
+        if (!sources.has(Setting.PEER) && !sources.has(Setting.CLUSTER)) {
+            values.refuse(Setting.PEER, "is missing: " + Setting.PEER.meaning());
         }
-        if (join != null && heard.port() == 0) {
-            throw sources.invalid(
-                    Setting.PEER, "has port 0: others could not find it; give a fixed port");
+        if (join != null && heard != null && heard.port() == 0) {
+            values.refuse(Setting.PEER, "has port 0: others could not find it; give a fixed port");
         }
-        HostPort http = address(sources, Setting.HTTP);
-        HostPort advertisePeer = address(sources, Setting.ADVERTISE_PEER);
-        String zone = required(sources, Setting.ZONE);
-        if (zone.isEmpty() || zone.length() > Member.MAX_ZONE_LENGTH) {
-            throw sources.invalid(
+        HostPort http = address(values, Setting.HTTP);
+        HostPort advertisePeer = address(values, Setting.ADVERTISE_PEER);
+        HostPort advertiseHttp = address(values, Setting.ADVERTISE_HTTP);
+        String zone = sources.attempt(() -> required(sources, Setting.ZONE));
+        if (zone != null && zone.length() > Member.MAX_ZONE_LENGTH) {
+            values.refuse(
                     Setting.ZONE, "does not have 1 to " + Member.MAX_ZONE_LENGTH + " characters");
         }
-        if (http == null) {
-            throw sources.invalid(Setting.HTTP, "is missing");
+        if (id == null
+                || data == null
+                || cluster == null
+                || heard == null
+                || http == null
+                || zone == null) {
+            return null;
         }
-        HostPort advertiseHttp = address(sources, Setting.ADVERTISE_HTTP);
         return new Identity(
                         id, data, http, heard, advertiseHttp, advertisePeer, cluster, join, zone)
                 .servedAt(http.port());
@@ -99,25 +114,23 @@ public record Identity(
         return new Identity(id, data, served, peer, told, advertisePeer, cluster, join, zone);
     }
 
-    private static @Nullable Join join(SettingSources sources) {
-        boolean standby =
-                switch (required(sources, Setting.STANDBY)) {
-                    case "true" -> true;
-                    case "false" -> false;
-                    default -> throw sources.invalid(Setting.STANDBY, "is neither true nor false");
-                };
+    private static @Nullable Join join(SettingValues values) {
+        SettingSources sources = values.sources();
+        boolean standby = values.isTrue(Setting.STANDBY);
         String replaced = sources.text(Setting.REPLACE);
-        NodeId replaces = replaced == null ? null : id(sources, Setting.REPLACE, replaced.strip());
-        HostPort contact = address(sources, Setting.JOIN);
-        if (contact == null && (standby || replaces != null)) {
-            throw sources.invalid(
+        NodeId replaces =
+                replaced == null
+                        ? null
+                        : sources.attempt(() -> id(sources, Setting.REPLACE, replaced.strip()));
+        HostPort contact = address(values, Setting.JOIN);
+        if (!sources.has(Setting.JOIN) && (standby || replaces != null)) {
+            values.refuse(
                     standby ? Setting.STANDBY : Setting.REPLACE, "makes sense with --join only");
         }
         if (standby && replaces != null) {
-            throw sources.invalid(
+            values.refuse(
                     Setting.STANDBY,
-                    "does not go with --replace: whoever takes a member's place"
-                            + " takes its partitions");
+                    "does not go with --replace: whoever takes a member's place takes its partitions");
         }
         return contact == null ? null : new Join(contact, standby, replaces);
     }
@@ -138,15 +151,13 @@ public record Identity(
         }
     }
 
-    private static @Nullable HostPort address(SettingSources sources, Setting setting) {
-        String text = sources.text(setting);
-        if (text == null) {
-            return null;
-        }
+    private static @Nullable HostPort address(SettingValues values, Setting setting) {
+        String text = values.sources().text(setting);
         try {
-            return HostPort.parse(text.strip());
-        } catch (IllegalArgumentException e) {
-            throw sources.invalid(setting, "is not HOST:PORT; an IPv6 address goes in brackets");
+            return text == null ? null : HostPort.parse(text.strip());
+        } catch (IllegalArgumentException _) {
+            values.refuse(setting, "is not HOST:PORT; an IPv6 address goes in brackets");
+            return null;
         }
     }
 

@@ -1,7 +1,9 @@
 package coterie.config;
 
+import coterie.replication.api.ListRequest;
 import coterie.ring.Member;
 import coterie.ring.Partitioner;
+import coterie.security.Secrets;
 import coterie.storage.ShardMap;
 import java.time.Duration;
 import java.util.function.LongFunction;
@@ -28,7 +30,13 @@ public record Range(long least, long most, String text) {
             case HTTP, PEER, JOIN, ADVERTISE_HTTP, ADVERTISE_PEER -> words("`HOST:PORT`");
             case CLUSTER -> words("`ID=HOST:PORT,…`");
             case ZONE -> words("1 to " + Member.MAX_ZONE_LENGTH + " characters");
-            case STANDBY, HINTS_ENABLED, ANTI_ENTROPY_ENABLED -> words("`true` or `false`");
+            case STANDBY,
+                    HINTS_ENABLED,
+                    ANTI_ENTROPY_ENABLED,
+                    LOCAL_HOSTS,
+                    INSECURE,
+                    UPGRADE_HOLD ->
+                    words("`true` or `false`");
             case PARTITIONS ->
                     new Range(
                             1,
@@ -41,6 +49,21 @@ public record Range(long least, long most, String text) {
             case LIMITS_VALUE_BYTES -> sizes(1, 64L << 20);
             case LIMITS_SIBLINGS -> numbers(1, 10_000);
             case IDLE_TIMEOUT -> times(LEAST_IDLE, Duration.ofHours(24));
+            case SLOW_TIMEOUT -> times(SECOND, Duration.ofHours(1));
+            case LIMITS_CONNECTIONS, LIMITS_REQUESTS -> numbers(1, 1_000_000);
+            case LIMITS_BYTES -> new Range(1 << 20, Long.MAX_VALUE, "`auto`, or at least `1MiB`");
+            case LIMITS_CLIENT_PERCENT -> numbers(1, 100);
+            case LIMITS_LISTING_KEYS -> numbers(1, ListRequest.MAX_LIMIT);
+            case TLS_CERT, TLS_KEY, TLS_CA, TLS_CLIENT_CA -> words("a PEM file");
+            case TLS_MIN_VERSION -> words("`1.3` or `1.2`");
+            case SECRET_FILE, ROOT_TOKEN_FILE ->
+                    words("a file of " + Secrets.LEAST_LENGTH + " or more characters");
+            case ROLLOUT -> words("`accept`, `prefer` or `require`");
+            case LOG_LEVEL -> words("`error`, `warn`, `info` or `debug`");
+            case LOG_FORMAT -> words("`text` or `json`");
+            case LOG_AUDIT_FILE -> words("a file");
+            case TRACES_ENDPOINT -> words("a URL");
+            case TRACES_PERCENT -> numbers(0, 100);
             case PROBE_INTERVAL -> times(Duration.ofMillis(10));
             case HINTS_MAX_AGE, ANTI_ENTROPY_INTERVAL, RING_LEASE -> times(SECOND);
             case HINTS_MAX_BYTES -> sizes(1, Long.MAX_VALUE);
@@ -50,6 +73,11 @@ public record Range(long least, long most, String text) {
             case BACKGROUND_BUDGET ->
                     new Range(1, Long.MAX_VALUE, "`auto`, or at least `1B` a second");
         };
+    }
+
+    /** The words as a message has them. */
+    String plain() {
+        return text.replace("`", "");
     }
 
     /** Of a value that is no quantity. */

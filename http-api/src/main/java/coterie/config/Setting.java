@@ -75,6 +75,26 @@ public enum Setting {
             Topic.LIMITS,
             "2m",
             "how long a client's connection may be silent before it is closed, from 61s to 24h"),
+    SLOW_TIMEOUT(
+            "connections.slow-timeout",
+            Topic.LIMITS,
+            "30s",
+            "the time that a client has for a request's head, and for each 4 KiB of its body"),
+    LIMITS_CONNECTIONS(
+            "limits.connections", Topic.LIMITS, "16384", "the most connections of clients"),
+    LIMITS_REQUESTS("limits.requests", Topic.LIMITS, "16384", "the most requests in flight"),
+    LIMITS_BYTES(
+            "limits.bytes",
+            Topic.LIMITS,
+            "auto",
+            "the most bytes of requests in flight, and as many of answers; auto is a quarter of the heap"),
+    LIMITS_CLIENT_PERCENT(
+            "limits.client-percent",
+            Topic.LIMITS,
+            "75",
+            "how much of each of these three one client's address may take"),
+    LIMITS_LISTING_KEYS(
+            "limits.listing-keys", Topic.LIMITS, "10000", "the most keys of one page of a listing"),
     PROBE_INTERVAL(
             "failure-detector.probe-interval",
             Topic.FAILURES,
@@ -127,7 +147,76 @@ public enum Setting {
             "background.budget",
             Topic.REPAIR,
             "auto",
-            "bytes per second for repair; auto takes what clients do not need");
+            "bytes per second for repair; auto takes what clients do not need"),
+    TLS_CERT(
+            "tls.cert",
+            Topic.SECURITY,
+            null,
+            "this node's certificate and its chain; turns on HTTPS, and mutual TLS between nodes"),
+    TLS_KEY("tls.key", Topic.SECURITY, null, "the private key of that certificate"),
+    TLS_CA(
+            "tls.ca",
+            Topic.SECURITY,
+            null,
+            "the authorities that sign this cluster's nodes, and nothing else"),
+    TLS_CLIENT_CA(
+            "tls.client-ca",
+            Topic.SECURITY,
+            null,
+            "the authorities that sign clients' certificates"),
+    TLS_MIN_VERSION(
+            "tls.min-version", Topic.SECURITY, "1.3", "the oldest version of TLS that is accepted"),
+    SECRET_FILE(
+            "secret-file",
+            Topic.SECURITY,
+            null,
+            "the secret by which nodes without TLS know each other; further lines are accepted, too"),
+    ROLLOUT(
+            "rollout",
+            Topic.SECURITY,
+            "require",
+            "accept, then prefer, then require bring TLS or a secret into a running cluster"),
+    ROOT_TOKEN_FILE(
+            "root-token-file",
+            Topic.SECURITY,
+            null,
+            "a token that may do everything at this node; with it, the node is never open to all"),
+    LOCAL_HOSTS(
+            "connections.local-hosts-only",
+            Topic.SECURITY,
+            "false",
+            "whether a Host header with a public name is refused, against DNS rebinding; dev says true"),
+    INSECURE(
+            "insecure",
+            Topic.SECURITY,
+            "false",
+            "whether to listen beyond loopback with neither TLS nor a secret"),
+    LOG_LEVEL(
+            "log.level",
+            Topic.OPERATION,
+            "info",
+            "the least level that is logged; debug has a line for each request"),
+    LOG_FORMAT("log.format", Topic.OPERATION, "text", "lines for people, or one JSON object each"),
+    LOG_AUDIT_FILE(
+            "log.audit-file",
+            Topic.OPERATION,
+            null,
+            "where the audit log goes besides standard error; a file a day, kept for 400 days"),
+    TRACES_ENDPOINT(
+            "traces.endpoint",
+            Topic.OPERATION,
+            null,
+            "where traces go by OTLP over HTTP, such as http://127.0.0.1:4318/v1/traces"),
+    TRACES_PERCENT(
+            "traces.percent",
+            Topic.OPERATION,
+            "1",
+            "how many of the requests without a traceparent are traced"),
+    UPGRADE_HOLD(
+            "upgrade.hold",
+            Topic.OPERATION,
+            "false",
+            "whether to keep an upgrade from becoming final, so that nodes can be taken back");
 
     /** What settings are about. Help lists them by it. */
     public enum Topic {
@@ -136,7 +225,9 @@ public enum Setting {
         STORAGE("Storage"),
         LIMITS("Limits for clients"),
         FAILURES("Members that fail"),
-        REPAIR("Repair");
+        REPAIR("Repair"),
+        SECURITY("Security"),
+        OPERATION("Logs, traces and upgrades");
 
         private final String title;
 
@@ -207,7 +298,7 @@ public enum Setting {
 
     /** Whether any word may be its value, and means itself: a name, a folder, an address. */
     boolean isText() {
-        return isOfOneNode() && !isSwitch();
+        return (isOfOneNode() || topic == Topic.SECURITY) && !isSwitch();
     }
 
     /** Whether the setting says who one node is, so that it makes no sense for a whole cluster. */

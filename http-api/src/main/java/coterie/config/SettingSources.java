@@ -10,10 +10,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Brings the sources of settings together: a file, beaten by the environment, beaten by flags. */
@@ -23,9 +27,16 @@ public final class SettingSources {
 
     /** Variables that the launcher, the commands and the build know. */
     private static final List<String> OTHER_VARIABLES =
-            List.of("COTERIE_JAVA_OPTS", "COTERIE_CLASSPATH", "COTERIE_URL", "COTERIE_CONFIG");
+            List.of(
+                    "COTERIE_JAVA_OPTS",
+                    "COTERIE_CLASSPATH",
+                    "COTERIE_URL",
+                    "COTERIE_CONFIG",
+                    "COTERIE_TOKEN",
+                    "COTERIE_CA");
 
     private final Map<Setting, Given> given = new EnumMap<>(Setting.class);
+    private final Set<String> mistakes = new LinkedHashSet<>();
 
     /**
      * A value as somebody gave it.
@@ -38,7 +49,7 @@ public final class SettingSources {
     /**
      * Takes in a YAML file. Call it before the others.
      *
-     * @throws InvalidSettingException where it cannot be read, or has an unknown setting
+     * @throws InvalidSettingException where it cannot be read as YAML; other mistakes are noted
      */
     public SettingSources file(Path path) {
         try (JsonParser yaml = new YAMLFactory().createParser(Files.readString(path))) {
@@ -51,7 +62,11 @@ public final class SettingSources {
             }
         } catch (JsonProcessingException e) {
             throw new InvalidSettingException(
-                    "config file " + path + " is not YAML: " + e.getOriginalMessage());
+                    "config file "
+                            + path
+                            + (e.getLocation() == null ? "" : ":" + e.getLocation().getLineNr())
+                            + " is not YAML: "
+                            + e.getOriginalMessage());
         } catch (IOException e) {
             throw new InvalidSettingException(
                     "config file " + path + " cannot be read: " + FileProblem.reason(e));
@@ -59,28 +74,40 @@ public final class SettingSources {
         return this;
     }
 
-    private void names(String prefix, JsonParser yaml, String origin) throws IOException {
+    private void names(String prefix, JsonParser yaml, String file) throws IOException {
         while (yaml.nextToken() == JsonToken.FIELD_NAME) {
             String name = prefix + yaml.currentName();
+            String origin = file + ":" + yaml.currentTokenLocation().getLineNr();
             JsonToken value = yaml.nextToken();
             Setting setting = Setting.named(name);
             if (setting != null) {
-                given.put(setting, new Given(text(setting, yaml, origin), origin));
+                String text = text(setting, yaml);
+                if (text == null) {
+                    mistakes.add(
+                            name
+                                    + " in "
+                                    + origin
+                                    + " has no single value: it must be "
+                                    + Range.of(setting).plain());
+                } else {
+                    given.put(setting, new Given(text, origin));
+                }
             } else if (value == JsonToken.START_OBJECT) {
-                names(name + ".", yaml, origin);
+                names(name + ".", yaml, file);
             } else {
-                throw unknown(name, origin);
+                note(unknown(name, origin));
+                yaml.skipChildren();
             }
         }
     }
 
-    private static String text(Setting setting, JsonParser yaml, String origin) throws IOException {
+    private static @Nullable String text(Setting setting, JsonParser yaml) throws IOException {
         if (setting == Setting.CLUSTER && yaml.currentToken() == JsonToken.START_OBJECT) {
             List<String> members = new ArrayList<>();
             while (yaml.nextToken() == JsonToken.FIELD_NAME) {
                 String member = yaml.currentName();
                 yaml.nextToken();
-                members.add(member + "=" + text(setting, yaml, origin));
+                members.add(member + "=" + Objects.toString(text(setting, yaml), ""));
             }
             return String.join(",", members);
         }
@@ -89,9 +116,10 @@ public final class SettingSources {
             // YAML makes something else of the zone 'no' and of the id '007'.
             case VALUE_TRUE, VALUE_FALSE, VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT ->
                     setting.isText() ? yaml.getText() : meaning(yaml);
-            case null, default ->
-                    throw new InvalidSettingException(
-                            setting.key() + " in " + origin + " has no single value");
+            case null, default -> {
+                yaml.skipChildren();
+                yield null;
+            }
         };
     }
 
@@ -136,8 +164,36 @@ public final class SettingSources {
         return this;
     }
 
+    /** Notes a mistake and goes on, so that all are told at once. */
+    void note(InvalidSettingException mistake) {
+        mistakes.add(String.valueOf(mistake.getMessage()));
+    }
+
+    /** What is read, or null where it has a mistake, which is noted. */
+    <T> @Nullable T attempt(Supplier<@Nullable T> read) {
+        try {
+            return read.get();
+        } catch (InvalidSettingException mistake) {
+            note(mistake);
+            return null;
+        }
+    }
+
+    /** Throws all mistakes that were noted, a line each. */
+    void refuseMistakes() {
+        if (!mistakes.isEmpty()) {
+            throw new InvalidSettingException(String.join("\n", mistakes));
+        }
+    }
+
+    /** Where the setting's value comes from. */
+    public String origin(Setting setting) {
+        Given value = given.get(setting);
+        return value == null ? "default" : value.origin();
+    }
+
     /** The value given last, or the default, or null. */
-    @Nullable String text(Setting setting) {
+    public @Nullable String text(Setting setting) {
         Given value = given.get(setting);
         return value != null ? value.text() : setting.standard();
     }

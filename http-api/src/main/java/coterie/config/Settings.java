@@ -1,15 +1,18 @@
 package coterie.config;
 
+import coterie.replication.shard.HintSettings;
+import coterie.replication.shard.NodeSettings;
+import coterie.replication.shard.RepairSettings;
+import coterie.replication.shard.RingSettings;
+import coterie.storage.SiblingLimits;
 import java.time.Duration;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
-import java.util.function.Function;
 
 /**
  * All that can be set besides who a node is. Immutable; every value is within its bounds.
  *
  * @param partitions of the ring, at the cluster's birth
- * @param idleTimeout after which a silent client's connection is closed
  * @param probeInterval between two probes of a member
  * @param tombstonesMinAge before a tombstone may be collected, above {@link Hints#maxAge}
  * @param ringLease how long a silent member may serve strict requests
@@ -21,7 +24,7 @@ public record Settings(
         int partitions,
         Storage storage,
         Limits limits,
-        Duration idleTimeout,
+        ClientLimits clients,
         Duration probeInterval,
         Hints hints,
         AntiEntropy antiEntropy,
@@ -29,7 +32,12 @@ public record Settings(
         Duration ringLease,
         int voters,
         int strongCopies,
-        OptionalLong backgroundBytesPerSecond) {
+        OptionalLong backgroundBytesPerSecond,
+        SecuritySettings security,
+        TelemetrySettings telemetry,
+        boolean holdsUpgrade) {
+
+    private static final long SIBLINGS_SIZE_FACTOR = 10;
 
     /** When an acknowledged write is safe. */
     public enum Durability {
@@ -63,6 +71,23 @@ public record Settings(
     /** Of the comparison of replicas: {@code interval} is from round to round. */
     public record AntiEntropy(boolean enabled, Duration interval) {}
 
+    /** What the roles of a node with so many shards go by. */
+    public NodeSettings forNode(int shards) {
+        return new NodeSettings(
+                new SiblingLimits(limits.siblings(), SIBLINGS_SIZE_FACTOR * limits.valueBytes()),
+                probeInterval.toNanos(),
+                NodeSettings.DEFAULT.requestsInFlight(),
+                new HintSettings(hints.enabled(), hints.maxAge().toMillis()),
+                new RepairSettings(
+                        antiEntropy.enabled(),
+                        antiEntropy.interval().toMillis(),
+                        tombstonesMinAge.toMillis()),
+                backgroundBytesPerSecond.isEmpty()
+                        ? 0
+                        : Math.max(1, backgroundBytesPerSecond.getAsLong() / shards),
+                new RingSettings(ringLease.toNanos(), voters));
+    }
+
     /** All defaults. */
     public static Settings defaults() {
         return from(new SettingSources());
@@ -71,134 +96,57 @@ public record Settings(
     /**
      * Reads and checks what the sources say.
      *
-     * @throws InvalidSettingException naming the first setting that is not allowed
+     * @throws InvalidSettingException naming every setting that is not allowed
      */
     public static Settings from(SettingSources sources) {
+        Settings settings = read(new SettingValues(sources));
+        sources.refuseMistakes();
+        return settings;
+    }
+
+    static Settings read(SettingValues values) {
         Hints hints =
                 new Hints(
-                        bool(sources, Setting.HINTS_ENABLED),
-                        time(sources, Setting.HINTS_MAX_AGE),
-                        bytes(sources, Setting.HINTS_MAX_BYTES));
-        Duration tombstones = time(sources, Setting.TOMBSTONES_MIN_AGE);
+                        values.isTrue(Setting.HINTS_ENABLED),
+                        values.time(Setting.HINTS_MAX_AGE),
+                        values.bytes(Setting.HINTS_MAX_BYTES));
+        Duration tombstones = values.time(Setting.TOMBSTONES_MIN_AGE);
         if (tombstones.compareTo(hints.maxAge()) <= 0) {
-            throw sources.invalid(
+            values.refuse(
                     Setting.TOMBSTONES_MIN_AGE,
-                    "must be above hints.max-age, which is " + sources.text(Setting.HINTS_MAX_AGE));
+                    "must be above hints.max-age, which is "
+                            + values.sources().text(Setting.HINTS_MAX_AGE));
         }
-        int partitions = number(sources, Setting.PARTITIONS);
-        if (Integer.bitCount(partitions) != 1) {
-            throw outside(sources, Setting.PARTITIONS);
-        }
-
+        int valueBytes = (int) values.bytes(Setting.LIMITS_VALUE_BYTES);
         return new Settings(
-                partitions,
-                storage(sources),
-                new Limits(
-                        (int) bytes(sources, Setting.LIMITS_VALUE_BYTES),
-                        number(sources, Setting.LIMITS_SIBLINGS)),
-                time(sources, Setting.IDLE_TIMEOUT),
-                time(sources, Setting.PROBE_INTERVAL),
+                values.number(Setting.PARTITIONS, count -> Long.bitCount(count) == 1),
+                storage(values),
+                new Limits(valueBytes, values.number(Setting.LIMITS_SIBLINGS)),
+                ClientLimits.read(values, valueBytes),
+                values.time(Setting.PROBE_INTERVAL),
                 hints,
                 new AntiEntropy(
-                        bool(sources, Setting.ANTI_ENTROPY_ENABLED),
-                        time(sources, Setting.ANTI_ENTROPY_INTERVAL)),
+                        values.isTrue(Setting.ANTI_ENTROPY_ENABLED),
+                        values.time(Setting.ANTI_ENTROPY_INTERVAL)),
                 tombstones,
-                time(sources, Setting.RING_LEASE),
-                odd(sources, Setting.CONSENSUS_VOTERS),
-                odd(sources, Setting.STRONG_COPIES),
-                budget(sources));
+                values.time(Setting.RING_LEASE),
+                values.number(Setting.CONSENSUS_VOTERS, count -> count % 2 == 1),
+                values.number(Setting.STRONG_COPIES, count -> count % 2 == 1),
+                values.bytesOrAuto(Setting.BACKGROUND_BUDGET),
+                SecuritySettings.read(values),
+                TelemetrySettings.read(values),
+                values.isTrue(Setting.UPGRADE_HOLD));
     }
 
-    private static int odd(SettingSources sources, Setting setting) {
-        int number = number(sources, setting);
-        if (number % 2 == 0) {
-            throw outside(sources, setting);
-        }
-        return number;
-    }
-
-    private static Storage storage(SettingSources sources) {
-        String durability = text(sources, Setting.STORAGE_DURABILITY);
-        Durability parsed =
-                switch (durability) {
-                    case "sync" -> Durability.SYNC;
-                    case "async" -> Durability.ASYNC;
-                    default ->
-                            throw sources.invalid(
-                                    Setting.STORAGE_DURABILITY, "is neither sync nor async");
-                };
-        OptionalInt shards =
-                sources.has(Setting.STORAGE_SHARDS)
-                        ? OptionalInt.of(number(sources, Setting.STORAGE_SHARDS))
-                        : OptionalInt.empty();
+    private static Storage storage(SettingValues values) {
         return new Storage(
-                parsed,
-                time(sources, Setting.STORAGE_SYNC_INTERVAL),
-                shards,
-                bytes(sources, Setting.STORAGE_RESERVE));
-    }
-
-    private static OptionalLong budget(SettingSources sources) {
-        return text(sources, Setting.BACKGROUND_BUDGET).equals("auto")
-                ? OptionalLong.empty()
-                : OptionalLong.of(bytes(sources, Setting.BACKGROUND_BUDGET));
-    }
-
-    private static String text(SettingSources sources, Setting setting) {
-        String text = sources.text(setting);
-        if (text == null) {
-            throw sources.invalid(setting, "is missing");
-        }
-        return text;
-    }
-
-    private static <T> T parsed(
-            SettingSources sources, Setting setting, Function<String, T> parser) {
-        try {
-            return parser.apply(text(sources, setting));
-        } catch (IllegalArgumentException e) {
-            throw sources.invalid(setting, String.valueOf(e.getMessage()));
-        }
-    }
-
-    private static boolean bool(SettingSources sources, Setting setting) {
-        return switch (text(sources, setting)) {
-            case "true" -> true;
-            case "false" -> false;
-            default -> throw sources.invalid(setting, "is neither true nor false");
-        };
-    }
-
-    private static int number(SettingSources sources, Setting setting) {
-        String text = text(sources, setting);
-        try {
-            return (int) within(sources, setting, Integer.parseInt(text.strip()));
-        } catch (NumberFormatException e) {
-            throw outside(sources, setting);
-        }
-    }
-
-    private static long bytes(SettingSources sources, Setting setting) {
-        return within(sources, setting, parsed(sources, setting, Quantities::bytes));
-    }
-
-    private static Duration time(SettingSources sources, Setting setting) {
-        Duration time = parsed(sources, setting, Quantities::time);
-        within(sources, setting, time.toMillis());
-        return time;
-    }
-
-    private static long within(SettingSources sources, Setting setting, long quantity) {
-        Range range = Range.of(setting);
-        if (quantity < range.least() || quantity > range.most()) {
-            throw outside(sources, setting);
-        }
-        return quantity;
-    }
-
-    private static InvalidSettingException outside(SettingSources sources, Setting setting) {
-        return sources.invalid(
-                setting,
-                "is out of range: it must be " + Range.of(setting).text().replace("`", ""));
+                values.word(Setting.STORAGE_DURABILITY, "sync", "async").equals("sync")
+                        ? Durability.SYNC
+                        : Durability.ASYNC,
+                values.time(Setting.STORAGE_SYNC_INTERVAL),
+                values.sources().has(Setting.STORAGE_SHARDS)
+                        ? OptionalInt.of(values.number(Setting.STORAGE_SHARDS))
+                        : OptionalInt.empty(),
+                values.bytes(Setting.STORAGE_RESERVE));
     }
 }

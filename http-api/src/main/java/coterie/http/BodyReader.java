@@ -1,10 +1,13 @@
 package coterie.http;
 
+import coterie.config.Quantities;
 import io.netty.handler.codec.DecoderException;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
 import java.util.Arrays;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -18,29 +21,26 @@ final class BodyReader {
     /** Up to here a body's memory is taken at once as announced; beyond, as it arrives. */
     private static final int TRUSTED_BYTES = 64 * 1024;
 
-    /** How long the body may pause before the request is given up. */
-    static final long MAX_PAUSE_MILLIS = 30_000;
+    /** So much of the body must come within each {@code connections.slow-timeout}. */
+    static final int LEAST_PROGRESS_BYTES = 4_096;
 
     private static final byte[] EMPTY = {};
 
     private final Exchange exchange;
     private final int limitBytes;
-    private final BodyBudget budget;
     private final Consumer<byte[]> whole;
 
     private byte[] bytes = EMPTY;
     private int length;
     private boolean over;
-    private long pauseTimer = -1;
-    private boolean arrivedSinceTimer;
+    private @Nullable Future<?> slowTimer;
 
     /**
      * @param whole takes the body. Its bytes count against the budget until {@link #release}
      */
-    BodyReader(Exchange exchange, int limitBytes, BodyBudget budget, Consumer<byte[]> whole) {
+    BodyReader(Exchange exchange, int limitBytes, Consumer<byte[]> whole) {
         this.exchange = exchange;
         this.limitBytes = limitBytes;
-        this.budget = budget;
         this.whole = whole;
     }
 
@@ -49,11 +49,10 @@ final class BodyReader {
      *
      * @param whole takes it, and may throw {@link RequestRefused}
      */
-    static void read(Exchange exchange, int limitBytes, BodyBudget budget, Consumer<byte[]> whole) {
+    static void read(Exchange exchange, int limitBytes, Consumer<byte[]> whole) {
         hold(
                 exchange,
                 limitBytes,
-                budget,
                 (body, reader) -> {
                     reader.release();
                     whole.accept(body);
@@ -65,18 +64,13 @@ final class BodyReader {
      *
      * @param whole takes it with its reader; where it throws, the body is released
      */
-    static void hold(
-            Exchange exchange,
-            int limitBytes,
-            BodyBudget budget,
-            BiConsumer<byte[], BodyReader> whole) {
+    static void hold(Exchange exchange, int limitBytes, BiConsumer<byte[], BodyReader> whole) {
         // The consumer needs the reader itself, to give the body's bytes back to the budget.
         BodyReader[] reader = new BodyReader[1];
         reader[0] =
                 new BodyReader(
                         exchange,
                         limitBytes,
-                        budget,
                         body -> {
                             try {
                                 whole.accept(body, reader[0]);
@@ -106,13 +100,11 @@ final class BodyReader {
         if (announcedBytes > 0 && !grow((int) Math.min(announcedBytes, TRUSTED_BYTES))) {
             return;
         }
-        exchange.sendContinue();
+        exchange.framing().sendContinue();
         request.handler(chunk -> exchange.attempt(() -> chunk(chunk)));
         request.endHandler(_ -> exchange.attempt(this::end));
         request.exceptionHandler(failure -> giveUp(malformed(failure)));
-        if (announcedBytes > TRUSTED_BYTES || announced == null) {
-            watch();
-        }
+        watch();
     }
 
     /** What is wrong with the body itself, or null where the client has gone. */
@@ -125,33 +117,34 @@ final class BodyReader {
     }
 
     private void watch() {
-        pauseTimer =
+        int before = length;
+        long millis = exchange.client().slowTimeout().toMillis();
+        Runnable look =
+                () -> {
+                    if (length - before >= LEAST_PROGRESS_BYTES) {
+                        watch();
+                        return;
+                    }
+                    giveUp(
+                            Problem.badRequest(
+                                    "the body stopped after "
+                                            + length
+                                            + " bytes: "
+                                            + LEAST_PROGRESS_BYTES
+                                            + " more must come within "
+                                            + Quantities.timeText(millis)));
+                    exchange.framing().hangUp();
+                };
+        slowTimer =
                 exchange.context()
-                        .owner()
-                        .setTimer(
-                                MAX_PAUSE_MILLIS,
-                                _ -> {
-                                    if (arrivedSinceTimer) {
-                                        arrivedSinceTimer = false;
-                                        watch();
-                                    } else {
-                                        giveUp(
-                                                Problem.badRequest(
-                                                        "the body stopped after "
-                                                                + length
-                                                                + " bytes and did not go on for "
-                                                                + MAX_PAUSE_MILLIS / 1000
-                                                                + " s"));
-                                        exchange.request().connection().close();
-                                    }
-                                });
+                        .nettyEventLoop()
+                        .schedule(() -> exchange.attempt(look), millis, TimeUnit.MILLISECONDS);
     }
 
     private void chunk(Buffer chunk) {
         if (over) {
             return;
         }
-        arrivedSinceTimer = true;
         int total = length + chunk.length();
         if (total > limitBytes) {
             giveUp(tooLarge("the body", limitBytes));
@@ -166,12 +159,9 @@ final class BodyReader {
     }
 
     private boolean grow(int capacity) {
-        if (!budget.tryTake(capacity - bytes.length)) {
-            giveUp(
-                    Problem.of(
-                                    ProblemCode.OVERLOADED,
-                                    "the node holds as many bytes of request bodies as it may; try again later")
-                            .withHeader("Retry-After", "1"));
+        Problem refusal = exchange.client().share().bytesIn().tryTake(capacity - bytes.length);
+        if (refusal != null) {
+            giveUp(refusal);
             return false;
         }
         bytes = Arrays.copyOf(bytes, capacity);
@@ -207,7 +197,7 @@ final class BodyReader {
 
     /** The body's bytes are no longer needed, or will be freed by others: they count no more. */
     void release() {
-        budget.giveBack(bytes.length);
+        exchange.client().share().bytesIn().giveBack(bytes.length);
         bytes = EMPTY;
     }
 
@@ -219,8 +209,8 @@ final class BodyReader {
     }
 
     private void stopWatching() {
-        if (pauseTimer >= 0) {
-            exchange.context().owner().cancelTimer(pauseTimer);
+        if (slowTimer != null) {
+            slowTimer.cancel(false);
         }
     }
 }

@@ -28,12 +28,10 @@ final class BucketRoutes {
 
     private final ClusterView cluster;
     private final Proposals proposals;
-    private final BodyBudget budget;
 
-    BucketRoutes(ClusterView cluster, Proposals proposals, BodyBudget budget) {
+    BucketRoutes(ClusterView cluster, Proposals proposals) {
         this.cluster = cluster;
         this.proposals = proposals;
-        this.budget = budget;
     }
 
     /** What is agreed on, as far as this node knows. */
@@ -81,12 +79,15 @@ final class BucketRoutes {
         BodyReader.read(
                 exchange,
                 MAX_BODY_BYTES,
-                budget,
                 body ->
                         set(
                                 exchange,
                                 new Command.SetBucket(
-                                        bucket, properties(Json.object(body)), forgets),
+                                        bucket,
+                                        properties(
+                                                Json.object(body),
+                                                ClusterRoutes.claimants(cluster)),
+                                        forgets),
                                 timeoutNanos));
     }
 
@@ -113,7 +114,7 @@ final class BucketRoutes {
     }
 
     /** What is left out takes its default. */
-    private BucketProperties properties(JsonNode document) {
+    static BucketProperties properties(JsonNode document, int members) {
         for (Map.Entry<String, JsonNode> member : document.properties()) {
             if (!MEMBERS.contains(member.getKey())) {
                 throw RequestRefused.badRequest(
@@ -145,11 +146,7 @@ final class BucketRoutes {
         } catch (IllegalArgumentException e) {
             throw new RequestRefused(
                     RequestHeaders.invalidQuorum(
-                            String.valueOf(e.getMessage()),
-                            replicas,
-                            count(r),
-                            count(w),
-                            ClusterRoutes.claimants(cluster)));
+                            String.valueOf(e.getMessage()), replicas, count(r), count(w), members));
         }
     }
 

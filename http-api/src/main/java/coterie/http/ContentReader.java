@@ -11,11 +11,9 @@ final class ContentReader {
     static final int MAX_CONTENT_TYPE_LENGTH = 255;
 
     private final int maxValueBytes;
-    private final BodyBudget budget;
 
-    ContentReader(int maxValueBytes, BodyBudget budget) {
+    ContentReader(int maxValueBytes) {
         this.maxValueBytes = maxValueBytes;
-        this.budget = budget;
     }
 
     /**
@@ -29,7 +27,6 @@ final class ContentReader {
         BodyReader.hold(
                 exchange,
                 maxValueBytes,
-                budget,
                 (body, reader) -> whole.accept(new Content(contentType, body), reader));
     }
 

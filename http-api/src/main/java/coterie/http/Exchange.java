@@ -9,13 +9,12 @@ import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
-import io.vertx.core.http.HttpVersion;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.buffer.BufferInternal;
 import io.vertx.core.internal.http.HttpServerRequestInternal;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One request and its answer.
@@ -29,13 +28,8 @@ import org.slf4j.LoggerFactory;
  */
 final class Exchange implements Completable<Void> {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Exchange.class);
-
-    /** How long the rest of a refused body is read and dropped, so that its sender can read why. */
-    static final long MAX_DRAIN_MILLIS = 10_000;
-
-    /** How many bytes of a refused body are read and dropped. */
-    static final long MAX_DRAIN_BYTES = 256L << 20;
+    /** Shorter answers are never refused: the refusal would take as much. */
+    private static final int SMALL_ANSWER_BYTES = 1_024;
 
     /**
      * Longer bodies leave in pieces of this size, each of which is a sign of life where a client
@@ -57,20 +51,23 @@ final class Exchange implements Completable<Void> {
     private final HttpServerResponse response;
     private final ContextInternal context;
     private final RequestMeter meter;
-    private final long startedNanos;
+    private final RequestReport report;
+    private final ClientConnection client;
+    private final Framing framing;
     private final boolean head;
-    private boolean continueSent;
+    private boolean hasPlace;
     private boolean finished;
     private boolean hasTag;
-    private long drainedBytes;
+    private long leavingBytes;
 
-    public Exchange(HttpServerRequest request, RequestMeter meter) {
+    Exchange(HttpServerRequest request, ApiOperation operation, RequestReport.Audience audience) {
         this.request = request;
         this.response = request.response();
         this.context = ((HttpServerRequestInternal) request).context();
-        this.meter = meter;
-        this.startedNanos = System.nanoTime();
-        meter.began();
+        this.meter = audience.meter();
+        this.client = ClientConnection.beginning(request);
+        this.framing = new Framing(request, context);
+        this.report = new RequestReport(audience, request, operation);
         this.head = request.method().equals(HttpMethod.HEAD);
     }
 
@@ -94,6 +91,54 @@ final class Exchange implements Completable<Void> {
         return context;
     }
 
+    ClientConnection client() {
+        return client;
+    }
+
+    Framing framing() {
+        return framing;
+    }
+
+    RequestReport report() {
+        return report;
+    }
+
+    /**
+     * Counts the request among those in flight until it is answered.
+     *
+     * @throws RequestRefused where they are too many
+     */
+    void takePlace() {
+        Problem refusal = client.share().requests().tryTake(1);
+        if (refusal != null) {
+            throw new RequestRefused(refusal);
+        }
+        hasPlace = true;
+    }
+
+    /**
+     * Goes on with a request that was paused. Its body flows only after this turn, once it has a
+     * reader.
+     */
+    void resume(Runnable task) {
+        onLoop(() -> {
+            if (isOver()) {
+                abandon();
+            } else {
+                request.resume();
+                task.run();
+            }
+        });
+    }
+
+    /** Has a worker do what would hold the loop up, and goes on with its result. */
+    <T> void afterBlocking(Callable<T> work, Consumer<T> next) {
+        context.executeBlocking(work, false)
+                .onComplete(
+                        result -> onLoop(() -> next.accept(result)),
+                        failure -> onLoop(() -> failed(failure)));
+    }
+
     /** Attempts the task on the connection's event loop: at once if that is here. */
     void onLoop(Runnable task) {
         if (context.nettyEventLoop().inEventLoop()) {
@@ -110,19 +155,21 @@ final class Exchange implements Completable<Void> {
     void attempt(Runnable task) {
         try {
             task.run();
-        } catch (RequestRefused refused) {
-            problem(refused.problem());
         } catch (Throwable failure) {
             failed(failure);
         }
     }
 
-    /** The node itself failed on this request. */
+    /** The request is refused, or the node itself failed on it. */
     void failed(Throwable failure) {
-        LOG.error("{} {} failed", method(), request.uri(), failure);
+        if (failure instanceof RequestRefused refused) {
+            problem(refused.problem());
+            return;
+        }
+        report.failed(failure);
         if (response.headWritten() && !isOver()) {
             // Half an answer cannot be taken back, but the client can be told that it is none.
-            request.connection().close();
+            framing.hangUp();
             abandon();
             return;
         }
@@ -155,61 +202,40 @@ final class Exchange implements Completable<Void> {
         return header(HttpHeaders.ETAG, tag);
     }
 
-    /** Asks the client to send the body that it holds back. */
-    void sendContinue() {
-        if (expectsContinue() && !continueSent) {
-            continueSent = true;
-            response.writeContinue();
-        }
-    }
-
-    /**
-     * @throws RequestRefused where the client expects what is unknown here (RFC 9110, §10.1.1)
-     */
-    void refuseUnknownExpectation() {
-        String expectation = expectation();
-        if (expectation != null && !expectsContinue()) {
-            throw new RequestRefused(
-                    Problem.of(
-                            ProblemCode.EXPECTATION_FAILED,
-                            "Expect is '" + expectation + "', but must be 100-continue"));
-        }
-    }
-
-    private boolean expectsContinue() {
-        return "100-continue".equalsIgnoreCase(expectation());
-    }
-
-    /** HTTP/1.0 knows of no expectations, and its clients take {@code 100} for the answer. */
-    private @Nullable String expectation() {
-        String expectation = request.getHeader(HttpHeaders.EXPECT);
-        return expectation == null || request.version() == HttpVersion.HTTP_1_0
-                ? null
-                : expectation;
-    }
-
     /** Answers with a status alone. */
     void end(int status) {
         if (!isOver()) {
             head(status);
-            leaves(response.end());
+            leaves(response.end(), 0);
         }
         finished(status);
     }
 
     /** Answers with a body, or for HEAD with its length. The bytes are handed over. */
     void end(int status, CharSequence contentType, byte[] body) {
+        boolean mayRefuse =
+                body.length > SMALL_ANSWER_BYTES
+                        && status < 400
+                        && (method().equals(HttpMethod.GET)
+                                || report.operation() == ApiOperation.SNAPSHOT);
+        Problem refusal = mayRefuse ? client.share().bytesOut().tryTake(0) : null;
+        if (refusal != null) {
+            response.headers().clear();
+            problem(refusal);
+            return;
+        }
         if (!isOver()) {
             head(status);
             response.headers().set(HttpHeaders.CONTENT_TYPE, contentType);
             response.headers().set(HttpHeaders.CONTENT_LENGTH, Integer.toString(body.length));
-            leaves(head ? response.end() : send(body));
+            leaves(head ? response.end() : send(body), head ? 0 : body.length);
         }
         finished(status);
     }
 
     /** What every answer says. */
-    private void head(int status) {
+    void head(int status) {
+        report.answers(status, response.headers());
         response.setStatusCode(status);
         response.headers()
                 .set(HttpHeaders.DATE, DATE.now())
@@ -228,10 +254,15 @@ final class Exchange implements Completable<Void> {
         return BufferInternal.buffer(Unpooled.wrappedBuffer(body, from, length));
     }
 
-    private void leaves(Future<Void> answer) {
+    private void leaves(Future<Void> answer, long bytes) {
         if (!answer.isComplete()) {
             meter.leaves();
+            leavingBytes = bytes;
+            client.share().bytesOut().take(bytes);
             answer.onComplete(this);
+            if (framing.isMultiplexed()) {
+                client.awaitReceipt(answer, 1 + bytes / PIECE_BYTES);
+            }
         }
     }
 
@@ -239,6 +270,7 @@ final class Exchange implements Completable<Void> {
     @Override
     public void complete(@Nullable Void nothing, @Nullable Throwable failure) {
         meter.left();
+        client.share().bytesOut().giveBack(leavingBytes);
     }
 
     /** Nobody is there to read an answer. */
@@ -246,10 +278,15 @@ final class Exchange implements Completable<Void> {
         finished(CLIENT_GONE);
     }
 
-    private void finished(int status) {
+    /** Counts the request as answered, once. */
+    void finished(int status) {
         if (!finished) {
             finished = true;
-            meter.answered(request.method(), status, System.nanoTime() - startedNanos);
+            if (hasPlace) {
+                client.share().requests().giveBack(1);
+            }
+            client.answered();
+            report.ended(status);
         }
     }
 
@@ -258,55 +295,15 @@ final class Exchange implements Completable<Void> {
         end(status, JSON_TYPE, Json.bytes(document));
     }
 
-    /**
-     * Answers with a problem, and keeps order on the connection if the request's body is still on
-     * its way.
-     */
+    /** Answers with a problem. */
     void problem(Problem problem) {
         if (isOver()) {
             abandon();
             return;
         }
         problem.headers().forEach(this::header);
-        boolean bodyPending = !request.isEnded() && announcesBody();
-        boolean heldBack = bodyPending && expectsContinue() && !continueSent;
-        boolean tooLarge = problem.code() == ProblemCode.VALUE_TOO_LARGE;
-        if (heldBack || (bodyPending && tooLarge)) {
-            header(HttpHeaders.CONNECTION, HttpHeaders.CLOSE);
-        }
-        end(problem.code().status(), PROBLEM_TYPE, problem.toJson());
-        if (heldBack) {
-            context.owner().setTimer(1, _ -> request.connection().close());
-        } else if (bodyPending) {
-            drain(tooLarge);
-        }
-    }
-
-    private boolean announcesBody() {
-        String length = request.getHeader(HttpHeaders.CONTENT_LENGTH);
-        return length != null
-                ? !length.equals("0")
-                : headers().contains(HttpHeaders.TRANSFER_ENCODING);
-    }
-
-    /**
-     * A connection that were closed on a client that still sends would be reset, and the answer
-     * lost with it.
-     */
-    private void drain(boolean thenClose) {
-        long timer = context.owner().setTimer(MAX_DRAIN_MILLIS, _ -> request.connection().close());
-        request.exceptionHandler(_ -> context.owner().cancelTimer(timer));
-        request.handler(chunk -> {
-            drainedBytes += chunk.length();
-            if (drainedBytes > MAX_DRAIN_BYTES) {
-                request.connection().close();
-            }
-        });
-        request.endHandler(_ -> {
-            context.owner().cancelTimer(timer);
-            if (thenClose) {
-                request.connection().close();
-            }
-        });
+        framing.refuse(
+                problem.code() == ProblemCode.VALUE_TOO_LARGE,
+                () -> end(problem.code().status(), PROBLEM_TYPE, problem.toJson()));
     }
 }

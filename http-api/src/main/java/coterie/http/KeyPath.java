@@ -40,6 +40,16 @@ final class KeyPath {
         return Key.of(bucket, key);
     }
 
+    /**
+     * The bucket or lock that a path like {@code /v1/WORD/NAME} or {@code /v1/WORD/NAME/KEY} is
+     * about.
+     */
+    static String subject(String path) {
+        int start = bucketStart(path);
+        int slash = path.indexOf('/', start);
+        return bucket(path, start, slash < 0 ? path.length() : slash);
+    }
+
     private static int bucketStart(String path) {
         return path.indexOf('/', VERSION.length()) + 1;
     }

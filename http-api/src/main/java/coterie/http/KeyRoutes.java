@@ -75,7 +75,8 @@ final class KeyRoutes {
                                         asked.n(),
                                         asked.count(),
                                         asked.kind(),
-                                        timeoutNanos),
+                                        timeoutNanos,
+                                        exchange.report().trace(key, asked.n(), false)),
                                 outcome ->
                                         exchange.onLoop(
                                                 () -> answer(exchange, key, asked, outcome))));
@@ -141,7 +142,8 @@ final class KeyRoutes {
                                         asked.n(),
                                         asked.count(),
                                         asked.kind(),
-                                        timeoutNanos),
+                                        timeoutNanos,
+                                        exchange.report().trace(key, asked.n(), false)),
                                 outcome -> {
                                     BodyReader.releaseIfAny(body);
                                     exchange.onLoop(() -> answer(exchange, key, asked, outcome));

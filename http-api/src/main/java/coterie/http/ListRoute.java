@@ -24,8 +24,10 @@ final class ListRoute {
 
     private final KeyValueStore store;
     private final ClusterView cluster;
+    private final int mostKeys;
 
-    ListRoute(KeyValueStore store, ClusterView cluster) {
+    ListRoute(KeyValueStore store, ClusterView cluster, int mostKeys) {
+        this.mostKeys = mostKeys;
         this.store = store;
         this.cluster = cluster;
     }
@@ -61,7 +63,7 @@ final class ListRoute {
                         bucket,
                         prefix == null ? NO_PREFIX : prefix,
                         key(parameters, "after"),
-                        limit(parameters.get("limit")),
+                        Math.min(mostKeys, limit(parameters.get("limit"))),
                         r,
                         timeoutNanos);
         exchange.header(ReadAnswer.COORDINATOR, cluster.self().value())

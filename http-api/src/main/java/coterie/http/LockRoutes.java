@@ -25,19 +25,12 @@ final class LockRoutes {
     private final LockLoop locks;
     private final RequestMeter meter;
     private final AdmissionControl admission;
-    private final BodyBudget budget;
     private final Gate gate;
 
-    LockRoutes(
-            LockLoop locks,
-            RequestMeter meter,
-            AdmissionControl admission,
-            BodyBudget budget,
-            Gate gate) {
+    LockRoutes(LockLoop locks, RequestMeter meter, AdmissionControl admission, Gate gate) {
         this.locks = locks;
         this.meter = meter;
         this.admission = admission;
-        this.budget = budget;
         this.gate = gate;
     }
 
@@ -47,7 +40,6 @@ final class LockRoutes {
         BodyReader.read(
                 exchange,
                 MAX_BODY_BYTES,
-                budget,
                 body -> {
                     LockRequest.Take take = LockBody.take(name, body);
                     ask(exchange, take, MAX_NANOS - take.patience().toNanos());
@@ -60,7 +52,6 @@ final class LockRoutes {
         BodyReader.read(
                 exchange,
                 MAX_BODY_BYTES,
-                budget,
                 body ->
                         ask(
                                 exchange,

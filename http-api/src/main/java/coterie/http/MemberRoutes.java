@@ -36,13 +36,11 @@ final class MemberRoutes {
     private final ClusterView cluster;
     private final Proposals proposals;
     private final NodeStatus status;
-    private final BodyBudget budget;
 
-    MemberRoutes(ClusterView cluster, Proposals proposals, NodeStatus status, BodyBudget budget) {
+    MemberRoutes(ClusterView cluster, Proposals proposals, NodeStatus status) {
         this.cluster = cluster;
         this.proposals = proposals;
         this.status = status;
-        this.budget = budget;
     }
 
     /** Makes the document that tells of what was granted, and hands it over on any thread. */
@@ -119,7 +117,6 @@ final class MemberRoutes {
         BodyReader.read(
                 exchange,
                 MAX_BODY_BYTES,
-                budget,
                 body -> {
                     RingChange change = wish.of(id, body, manner.force());
                     begin(exchange, new Command.Begin(change, null), _ -> change, manner);
@@ -133,7 +130,6 @@ final class MemberRoutes {
         BodyReader.read(
                 exchange,
                 MAX_BODY_BYTES,
-                budget,
                 body ->
                         begin(
                                 exchange,
@@ -156,7 +152,6 @@ final class MemberRoutes {
         BodyReader.read(
                 exchange,
                 MAX_BODY_BYTES,
-                budget,
                 body -> {
                     refuseBody(body, "cancel");
                     AgreedState before = cluster.agreed();
@@ -186,7 +181,6 @@ final class MemberRoutes {
         BodyReader.read(
                 exchange,
                 MAX_BODY_BYTES,
-                budget,
                 body -> {
                     refuseBody(body, "accept-loss");
                     proposals.propose(exchange, accept, timeoutNanos, "every key", agreed);

@@ -2,6 +2,7 @@ package coterie.http;
 
 import coterie.ring.NodeId;
 import coterie.storage.StorageStatistics;
+import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.vertx.core.http.HttpHeaders;
@@ -68,6 +69,10 @@ final class NodeRoutes {
                 "coterie.storage.queued.updates",
                 "Updates waiting for the writer",
                 StorageStatistics::queuedUpdates);
+        gauge(
+                "coterie.storage.full.shards",
+                "Shards that refuse writes for want of space",
+                shard -> shard.full() ? 1 : 0);
         Gauge.builder("coterie.ready", gate, g -> g.closedBecause() == null ? 1 : 0)
                 .description("1 while requests for values are taken")
                 .register(registry);
@@ -80,13 +85,16 @@ final class NodeRoutes {
     }
 
     /**
-     * Of what only grows. Micrometer would end a counter's name in {@code _total}, and the names
-     * are promised; so it takes it for a gauge, and only the text calls it what it is.
+     * Of what only grows. The first release showed it without {@code _total}, and that name stays
+     * beside the new one.
      */
     private void counter(
             String name, String description, ToDoubleFunction<StorageStatistics> value) {
-        gauge(name, description, value);
-        counters.add("# TYPE " + name.replace('.', '_'));
+        FunctionCounter.builder(
+                        name, this, routes -> routes.latest.stream().mapToDouble(value).sum())
+                .description(description)
+                .register(registry);
+        counters.add(name.replace('.', '_'));
     }
 
     /** The node in numbers. */
@@ -152,19 +160,19 @@ final class NodeRoutes {
     }
 
     private void scrape(Exchange exchange) {
-        exchange.context()
-                .owner()
-                .executeBlocking(() -> text().getBytes(StandardCharsets.UTF_8))
-                .onComplete(
-                        text -> exchange.onLoop(() -> exchange.end(200, METRICS_TYPE, text)),
-                        failure -> exchange.onLoop(() -> exchange.failed(failure)));
+        exchange.afterBlocking(
+                () -> text().getBytes(StandardCharsets.UTF_8),
+                text -> exchange.end(200, METRICS_TYPE, text));
     }
 
     private String text() {
         String text = registry.scrape();
-        for (String counter : counters) {
-            text = text.replace(counter + " gauge", counter + " counter");
+        StringBuilder all = new StringBuilder(text);
+        for (String old : counters) {
+            text.lines()
+                    .filter(line -> line.contains(old + "_total "))
+                    .forEach(line -> all.append(line.replace(old + "_total", old)).append('\n'));
         }
-        return text;
+        return all.toString();
     }
 }

@@ -4,6 +4,8 @@ package coterie.http;
 public enum ProblemCode {
     BAD_REQUEST(400, "bad-request", "The request is malformed"),
     INVALID_QUORUM(400, "invalid-quorum", "N, R or W is out of range"),
+    UNAUTHORIZED(401, "unauthorized", "It is not known who asks"),
+    FORBIDDEN(403, "forbidden", "Who asks may not do this"),
     NOT_FOUND(404, "not-found", "There is nothing here"),
     METHOD_NOT_ALLOWED(405, "method-not-allowed", "The method does not apply here"),
     CONFLICT(409, "conflict", "The change conflicts with what is agreed"),

@@ -7,6 +7,7 @@ import coterie.replication.cluster.ClusterView;
 import coterie.replication.cluster.Decision;
 import coterie.ring.NodeId;
 import coterie.ring.Verdict;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,6 +15,8 @@ import java.util.function.Consumer;
 
 /** Has commands agreed on for clients, and says what became of one that was not granted. */
 final class Proposals {
+
+    private static final Duration PAUSE = Duration.ofMillis(50);
 
     private final ClusterView cluster;
     private final ClusterChanges changes;
@@ -35,10 +38,41 @@ final class Proposals {
             long timeoutNanos,
             String subject,
             Consumer<AgreedState> agreed) {
+        exchange.report().proposes(command);
         changes.propose(
                 command,
                 timeoutNanos,
                 decision -> exchange.onLoop(() -> answer(exchange, decision, subject, agreed)));
+    }
+
+    /**
+     * The same for a command that the first release would pass over. A new cluster needs a moment
+     * to know that it has no such member.
+     */
+    void proposeOnceUpgraded(
+            Exchange exchange,
+            Command command,
+            long timeoutNanos,
+            String subject,
+            Consumer<AgreedState> agreed) {
+        long leftNanos = timeoutNanos - PAUSE.toNanos();
+        if (cluster.agreed().strong().areAgreed() && cluster.agreed().id() != null) {
+            propose(exchange, command, timeoutNanos, subject, agreed);
+        } else if (leftNanos > 0) {
+            exchange.context()
+                    .setTimer(
+                            PAUSE.toMillis(),
+                            _ ->
+                                    exchange.attempt(() ->
+                                            proposeOnceUpgraded(
+                                                    exchange, command, leftNanos, subject,
+                                                    agreed)));
+        } else {
+            exchange.problem(
+                    Problem.notReady(
+                            "the voters have not agreed yet that every member runs this version, "
+                                    + "without upgrade.hold"));
+        }
     }
 
     private void answer(

@@ -46,12 +46,12 @@ public interface RepairStatus {
         static final Comparisons NONE = new Comparisons(List.of(), 0, 0);
 
         /** The pairs that were not seen to be equal since the process began. */
-        long neverVerified() {
+        public long neverVerified() {
             return exchanges.stream().filter(e -> e.verifiedAtMillis() == 0).count();
         }
 
         /** When the pair was seen to be equal whose time is longest ago, or 0 where none was. */
-        long oldestVerifiedAtMillis() {
+        public long oldestVerifiedAtMillis() {
             return exchanges.stream()
                     .mapToLong(PeerExchange::verifiedAtMillis)
                     .filter(millis -> millis > 0)

@@ -8,11 +8,14 @@ import io.micrometer.core.instrument.Timer;
 import io.vertx.core.http.HttpMethod;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.LongStream;
 
 /** Counts and times the answers, by method and class of status. Safe from any thread. */
 final class RequestMeter {
@@ -29,6 +32,8 @@ final class RequestMeter {
     private static final int STATUS_CLASSES = 6;
 
     private final List<List<Timer>> timers = new ArrayList<>();
+    private final Map<ApiOperation, Timer> byOperation = new EnumMap<>(ApiOperation.class);
+    private final Counter overloaded;
     private final Counter unknownOutcomes;
     private final Counter shed;
     private final AtomicInteger running = new AtomicInteger();
@@ -55,6 +60,37 @@ final class RequestMeter {
             }
             timers.add(byClass);
         }
+        Duration[] bounds =
+                LongStream.of(
+                                250,
+                                500,
+                                1_000,
+                                2_500,
+                                5_000,
+                                10_000,
+                                25_000,
+                                50_000,
+                                100_000,
+                                250_000,
+                                500_000,
+                                1_000_000,
+                                2_500_000,
+                                10_000_000)
+                        .mapToObj(micros -> Duration.ofNanos(1_000 * micros))
+                        .toArray(Duration[]::new);
+        for (ApiOperation operation : ApiOperation.values()) {
+            byOperation.put(
+                    operation,
+                    Timer.builder("coterie.operation.duration")
+                            .description("The time from a request's head to its answer")
+                            .tag("operation", operation.label())
+                            .serviceLevelObjectives(bounds)
+                            .register(registry));
+        }
+        this.overloaded =
+                Counter.builder("coterie.http.overloaded")
+                        .description("Requests answered 429, for whatever limit")
+                        .register(registry);
         Gauge.builder("coterie.http.requests.running", running, AtomicInteger::get)
                 .description("Requests that have begun and not ended")
                 .register(registry);
@@ -92,7 +128,11 @@ final class RequestMeter {
         return leaving.get();
     }
 
-    void answered(HttpMethod method, int status, long nanos) {
+    void answered(HttpMethod method, ApiOperation operation, int status, long nanos) {
+        Objects.requireNonNull(byOperation.get(operation)).record(nanos, TimeUnit.NANOSECONDS);
+        if (status == ProblemCode.OVERLOADED.status()) {
+            overloaded.increment();
+        }
         running.decrementAndGet();
         timers.get(index(method))
                 .get(Math.min(status / 100, STATUS_CLASSES - 1))

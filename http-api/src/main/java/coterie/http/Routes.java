@@ -28,7 +28,8 @@ final class Routes {
             Map.of("{bucket}", "[^/]*", "{key}", "(?s:.*)", "{id}", "[^/]+");
 
     private final Router router;
-    private final RequestMeter meter;
+    private final RequestReport.Audience audience;
+    private final Reception reception;
 
     /** Answers a request, or throws {@link RequestRefused}. */
     @FunctionalInterface
@@ -37,20 +38,21 @@ final class Routes {
     }
 
     /** Some methods of a path, and what answers them. */
-    record Served(List<HttpMethod> methods, Endpoint endpoint) {
+    record Served(List<HttpMethod> methods, ApiOperation operation, Endpoint endpoint) {
 
-        static Served on(HttpMethod method, Endpoint endpoint) {
-            return new Served(List.of(method), endpoint);
+        static Served on(HttpMethod method, ApiOperation operation, Endpoint endpoint) {
+            return new Served(List.of(method), operation, endpoint);
         }
 
-        static Served reads(Endpoint endpoint) {
-            return new Served(List.of(HttpMethod.GET, HttpMethod.HEAD), endpoint);
+        static Served reads(ApiOperation operation, Endpoint endpoint) {
+            return new Served(List.of(HttpMethod.GET, HttpMethod.HEAD), operation, endpoint);
         }
 
         /** These methods are planned: who tries them learns that this build does not have them. */
         static Served later(HttpMethod... methods) {
             return new Served(
                     List.of(methods),
+                    ApiOperation.OTHER,
                     (exchange, target) ->
                             exchange.problem(
                                     Problem.notImplemented(
@@ -61,13 +63,17 @@ final class Routes {
         }
     }
 
-    Routes(Vertx vertx, RequestMeter meter) {
+    Routes(Vertx vertx, RequestReport.Audience audience, Reception reception) {
         this.router = Router.router(vertx);
-        this.meter = meter;
-        router.errorHandler(404, handler(Routes::nothing));
-        router.errorHandler(400, handler(Routes::unroutable));
+        this.audience = audience;
+        this.reception = reception;
+        router.errorHandler(404, handler(ApiOperation.OTHER, Routes::nothing));
+        router.errorHandler(400, handler(ApiOperation.OTHER, Routes::unroutable));
         router.errorHandler(
-                500, routing -> new Exchange(routing.request(), meter).failed(routing.failure()));
+                500,
+                routing ->
+                        new Exchange(routing.request(), ApiOperation.OTHER, audience)
+                                .failed(routing.failure()));
     }
 
     private static void nothing(Exchange exchange, RequestTarget target) {
@@ -100,16 +106,18 @@ final class Routes {
         for (Served some : served) {
             Route route = route(path);
             some.methods().forEach(route::method);
-            route.handler(handler(some.endpoint()));
+            route.handler(handler(some.operation(), some.endpoint()));
             allowed.addAll(some.methods());
         }
         String allow = allowed.stream().map(HttpMethod::name).collect(Collectors.joining(", "));
         route(path)
                 .handler(
-                        handler((exchange, _) ->
-                                exchange.problem(
-                                        Problem.methodNotAllowed(
-                                                exchange.method().name(), allow))));
+                        handler(
+                                ApiOperation.OTHER,
+                                (exchange, _) ->
+                                        exchange.problem(
+                                                Problem.methodNotAllowed(
+                                                        exchange.method().name(), allow))));
     }
 
     private Route route(String path) {
@@ -120,13 +128,10 @@ final class Routes {
         return router.routeWithRegex(pattern).setName(path).useNormalizedPath(false);
     }
 
-    private Handler<RoutingContext> handler(Endpoint endpoint) {
+    private Handler<RoutingContext> handler(ApiOperation operation, Endpoint endpoint) {
         return routing -> {
-            Exchange exchange = new Exchange(routing.request(), meter);
-            exchange.attempt(() -> {
-                exchange.refuseUnknownExpectation();
-                endpoint.serve(exchange, RequestTarget.of(routing.request().uri()));
-            });
+            Exchange exchange = new Exchange(routing.request(), operation, audience);
+            exchange.attempt(() -> reception.receive(exchange, endpoint));
         };
     }
 

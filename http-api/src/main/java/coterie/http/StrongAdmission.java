@@ -1,5 +1,6 @@
 package coterie.http;
 
+import coterie.replication.agreed.Grant;
 import coterie.replication.api.Failure;
 import coterie.replication.lock.GivenTokens;
 import coterie.replication.register.Fence;
@@ -29,6 +30,7 @@ record StrongAdmission(AdmissionControl admission, GivenTokens tokens) {
             admission.enter(exchange, timeoutNanos, body, begin);
             return;
         }
+        Reception.require(exchange, Grant.Role.WRITE, fence.lock());
         long deadline = System.nanoTime() + timeoutNanos;
         LongConsumer found =
                 newest -> {

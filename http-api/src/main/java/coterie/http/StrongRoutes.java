@@ -1,9 +1,11 @@
 package coterie.http;
 
+import coterie.replication.agreed.Grant;
 import coterie.replication.api.Failure;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
+import coterie.replication.api.Trace;
 import coterie.replication.register.Condition;
 import coterie.replication.register.Fence;
 import coterie.replication.register.Version;
@@ -47,7 +49,14 @@ final class StrongRoutes {
         }
         long timeoutNanos = RequestHeaders.timeoutNanos(exchange.headers());
         Fence fence = StrongHeaders.fence(exchange.headers());
-        ask(exchange, new StrongRequest(key, null, fence, timeoutNanos), null);
+        if (fence != null) {
+            // The key remembers the token, and refuses lower ones from then on.
+            Reception.require(exchange, Grant.Role.WRITE, key.bucket());
+        }
+        ask(
+                exchange,
+                new StrongRequest(key, null, fence, timeoutNanos, trace(exchange, key)),
+                null);
     }
 
     void put(Exchange exchange, RequestTarget target) {
@@ -60,7 +69,11 @@ final class StrongRoutes {
                 exchange,
                 (content, body) -> {
                     StrongRequest.Change change = new StrongRequest.Change(condition, content, id);
-                    ask(exchange, new StrongRequest(key, change, fence, timeoutNanos), body);
+                    ask(
+                            exchange,
+                            new StrongRequest(
+                                    key, change, fence, timeoutNanos, trace(exchange, key)),
+                            body);
                 });
     }
 
@@ -71,7 +84,10 @@ final class StrongRoutes {
         Fence fence = StrongHeaders.fence(exchange.headers());
         long timeoutNanos = RequestHeaders.timeoutNanos(exchange.headers());
         StrongRequest.Change change = new StrongRequest.Change(condition, null, id);
-        ask(exchange, new StrongRequest(key, change, fence, timeoutNanos), null);
+        ask(
+                exchange,
+                new StrongRequest(key, change, fence, timeoutNanos, trace(exchange, key)),
+                null);
     }
 
     void list(Exchange exchange, RequestTarget target) {
@@ -80,6 +96,10 @@ final class StrongRoutes {
         StrongHeaders.refuseFence(exchange.headers());
         long timeoutNanos = RequestHeaders.timeoutNanos(exchange.headers());
         list.list(exchange, target, bucket, null, timeoutNanos, keys::listStrong);
+    }
+
+    private static @Nullable Trace trace(Exchange exchange, Key key) {
+        return exchange.report().trace(key, null, true);
     }
 
     private static Key key(Exchange exchange, RequestTarget target) {

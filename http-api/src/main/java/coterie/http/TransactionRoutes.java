@@ -2,6 +2,7 @@ package coterie.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import coterie.replication.agreed.Grant;
 import coterie.replication.api.Failure;
 import coterie.replication.api.SnapshotOutcome;
 import coterie.replication.api.StrongKeys;
@@ -18,11 +19,7 @@ import java.util.function.Consumer;
 
 /** {@code /v1/transactions/{id}} and {@code /v1/snapshot}: several strong keys at one moment. */
 record TransactionRoutes(
-        StrongKeys keys,
-        RequestMeter meter,
-        StrongAdmission admission,
-        BodyBudget budget,
-        int maxValueBytes) {
+        StrongKeys keys, RequestMeter meter, StrongAdmission admission, int maxValueBytes) {
 
     private static final String PREFIX = "/v1/transactions/";
 
@@ -33,11 +30,15 @@ record TransactionRoutes(
         BodyReader.hold(
                 exchange,
                 TransactionRequest.MAX_DOCUMENT_BYTES,
-                budget,
                 (bytes, body) -> {
                     TransactionRequest request =
                             new TransactionRequest(
                                     id, KeysBody.parts(bytes, maxValueBytes), fence, timeoutNanos);
+                    // A key that is only checked is held, too, which keeps its writers waiting.
+                    request.parts()
+                            .forEach(part ->
+                                    Reception.require(
+                                            exchange, Grant.Role.WRITE, part.key().bucket()));
                     Consumer<TransactionOutcome> ended =
                             outcome -> {
                                 body.release();
@@ -125,9 +126,10 @@ record TransactionRoutes(
         BodyReader.read(
                 exchange,
                 TransactionRequest.MAX_DOCUMENT_BYTES,
-                budget,
                 body -> {
                     List<Key> named = KeysBody.keys(body);
+                    named.forEach(
+                            key -> Reception.require(exchange, Grant.Role.READ, key.bucket()));
                     Consumer<SnapshotOutcome> ended =
                             outcome -> exchange.onLoop(() -> answer(exchange, named, outcome));
                     admission.enter(

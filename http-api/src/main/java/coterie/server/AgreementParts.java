@@ -1,8 +1,10 @@
 package coterie.server;
 
+import coterie.config.FileProblem;
 import coterie.config.Identity;
 import coterie.consensus.Snapshot;
 import coterie.replication.agreed.Address;
+import coterie.replication.agreed.AgreedCodec;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.agreed.Command;
 import coterie.replication.agreed.HostPort;
@@ -20,6 +22,7 @@ import coterie.ring.MemberState;
 import coterie.ring.NodeId;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Collections;
@@ -61,6 +64,8 @@ final class AgreementParts implements AgreementListener {
     private final SortedMap<NodeId, HostPort> leavers = new TreeMap<>();
     private SortedMap<NodeId, MemberState> before = Collections.emptySortedMap();
     private final boolean isFounder;
+    private final Storage storage;
+    private final boolean holdsUpgrade;
     private final FounderZone zone;
     private boolean isRelocating;
 
@@ -70,7 +75,10 @@ final class AgreementParts implements AgreementListener {
             Storage storage,
             AgreementFile.Content found,
             PeerTransport transport,
-            MeterRegistry registry) {
+            MeterRegistry registry,
+            boolean holdsUpgrade) {
+        this.storage = storage;
+        this.holdsUpgrade = holdsUpgrade;
         this.self = identity.id();
         this.own = own;
         this.transport = transport;
@@ -92,7 +100,7 @@ final class AgreementParts implements AgreementListener {
         this.agreement = new Agreement(self, found.state(), file, loop.environment(), this);
         this.isFounder = found.founders().containsKey(self);
         this.zone = new FounderZone(self, identity.zone(), agreement, loop);
-        followMembers(state());
+        agreed(state());
     }
 
     /** Gives all that is agreed on, on the first loop. */
@@ -111,7 +119,7 @@ final class AgreementParts implements AgreementListener {
                 agreement,
                 loop.environment(),
                 copies,
-                () -> transport.peers().stream().allMatch(PeerStatus::knowsDisks));
+                () -> !holdsUpgrade && transport.peers().stream().allMatch(PeerStatus::knowsDisks));
     }
 
     /** What is agreed on, as far as this node knows. */
@@ -138,6 +146,15 @@ final class AgreementParts implements AgreementListener {
 
     @Override
     public void agreed(AgreedState state) {
+        if (AgreedCodec.formatOf(state) > AgreedCodec.STATE_FORMAT) {
+            try {
+                storage.finishUpgrade();
+            } catch (IOException e) {
+                // The other members refuse an older program in any case.
+                LOG.warn(
+                        "the data folder's label cannot be renewed yet: {}", FileProblem.reason(e));
+            }
+        }
         followMembers(state);
     }
 
@@ -203,7 +220,8 @@ final class AgreementParts implements AgreementListener {
         if (state().id() != null) {
             return;
         }
-        if (self.equals(agreement.view().leader())
+        if (!holdsUpgrade
+                && self.equals(agreement.view().leader())
                 && transport.peers().stream().allMatch(PeerStatus::knowsOwnIds)) {
             long random = new SecureRandom().nextLong();
             ClusterId id = new ClusterId(String.format(Locale.ROOT, "%016x", random));

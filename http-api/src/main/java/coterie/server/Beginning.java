@@ -13,6 +13,7 @@ import coterie.replication.cluster.JoinAnswer;
 import coterie.replication.cluster.Recollection;
 import coterie.replication.paxos.PaxosLog;
 import coterie.replication.rollback.Lives;
+import coterie.replication.vertx.PeerGuard;
 import coterie.ring.ClusterId;
 import coterie.ring.Member;
 import coterie.ring.Membership;
@@ -59,7 +60,7 @@ record Beginning(
     private static final Logger LOG = LoggerFactory.getLogger(Beginning.class);
 
     /** Finds it out, which may take long where the node joins. */
-    static Beginning of(Identity identity, Settings settings, ClaimedFolder folder)
+    static Beginning of(Identity identity, Settings settings, ClaimedFolder folder, PeerGuard guard)
             throws StartException {
         AgreementFile.Content known = AgreementFile.find(folder.agreement());
         ClusterId cluster = folder.cluster();
@@ -74,7 +75,7 @@ record Beginning(
                             + " joins one that runs");
         }
         if (join != null) {
-            return joined(identity, join, folder);
+            return joined(identity, join, folder, guard);
         }
         if (founds) {
             return founding(identity, settings, folder);
@@ -121,7 +122,10 @@ record Beginning(
         if (told.isEmpty() || told.equals(members)) {
             return unchanged;
         }
-        if (!told.equals(known.founders().keySet()) && Collections.disjoint(ever, told)) {
+        // A restored folder knows no founders, and its node may have been the only one.
+        Set<NodeId> founders =
+                known.founders().isEmpty() ? Set.of(identity.id()) : known.founders().keySet();
+        if (!told.equals(founders) && Collections.disjoint(ever, told)) {
             ClusterId other = ClusterId.of(told, partitioner.partitions());
             return new Beginning(other, known, partitioner, false, founds);
         }
@@ -201,14 +205,15 @@ record Beginning(
         return begun(folder, cluster, identity.cluster(), log);
     }
 
-    private static Beginning joined(Identity identity, Identity.Join join, ClaimedFolder folder)
+    private static Beginning joined(
+            Identity identity, Identity.Join join, ClaimedFolder folder, PeerGuard guard)
             throws StartException {
         NodeId node = folder.node();
         if (node != null && !node.equals(identity.id())) {
             throw new StartException(
                     "data folder " + identity.data() + " belongs to the node " + node);
         }
-        JoinAnswer.Joined joined = Joining.ask(identity, join, folder.cluster());
+        JoinAnswer.Joined joined = Joining.ask(identity, join, folder.cluster(), guard);
         return begun(folder, joined.cluster(), new TreeMap<>(), joined.log());
     }
 

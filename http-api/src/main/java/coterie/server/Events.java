@@ -10,6 +10,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
+import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
 import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import java.util.EnumMap;
@@ -30,7 +31,10 @@ final class Events implements EventListener {
 
     private final Map<Event, LongAdder> counts = new EnumMap<>(Event.class);
 
-    Events(MeterRegistry registry) {
+    private final CollectionMark mark;
+
+    Events(MeterRegistry registry, CollectionMark mark) {
+        this.mark = mark;
         for (Event event : Event.values()) {
             LongAdder count = new LongAdder();
             counts.put(event, count);
@@ -43,6 +47,9 @@ final class Events implements EventListener {
 
     @Override
     public void happened(Event event) {
+        if (event == Event.TOMBSTONE_COLLECTED || event == Event.CONTEXT_SHORTENED) {
+            mark.collected();
+        }
         if (event == Event.FOLDER_ROLLED_BACK) {
             LOG.warn(
                     "the data folder is older than what other members remember of this node: it was put"
@@ -115,6 +122,12 @@ final class Events implements EventListener {
                                 .mapToLong(Long::longValue)
                                 .sum());
         Gauge.builder(
+                        "coterie.peers.unreachable",
+                        transport,
+                        t -> t.peers().stream().filter(peer -> !peer.connected()).count())
+                .description("Members to which this node has no connection")
+                .register(registry);
+        Gauge.builder(
                         "coterie.peer.connections",
                         transport,
                         t -> t.statistics().outgoingConnections())
@@ -144,6 +157,7 @@ final class Events implements EventListener {
         new JvmMemoryMetrics().bindTo(registry);
         new JvmThreadMetrics().bindTo(registry);
         new ProcessorMetrics().bindTo(registry);
+        new FileDescriptorMetrics().bindTo(registry);
         new UptimeMetrics().bindTo(registry);
         return collections;
     }

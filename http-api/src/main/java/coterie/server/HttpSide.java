@@ -12,6 +12,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServer;
+import io.vertx.core.net.ServerSSLOptions;
 import io.vertx.core.net.impl.ConnectionBase;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** The port on which a node serves clients: a server on each event loop, which share it. */
 final class HttpSide {
@@ -30,10 +32,12 @@ final class HttpSide {
     private static final Duration RECEIPT_PATIENCE = Duration.ofSeconds(60);
 
     private final HttpApi api;
+    private final @Nullable ServerSSLOptions tls;
     private final List<HttpServer> servers = new ArrayList<>();
     private final Set<HttpConnection> connections = ConcurrentHashMap.newKeySet();
 
-    HttpSide(HttpApi api) {
+    HttpSide(HttpApi api, @Nullable ServerSSLOptions tls) {
+        this.tls = tls;
         this.api = api;
     }
 
@@ -51,7 +55,7 @@ final class HttpSide {
     private Future<Integer> listen(HostPort address, Context loop) {
         Promise<Integer> bound = Promise.promise();
         loop.runOnContext(_ -> {
-            HttpServer server = api.server(this::opened);
+            HttpServer server = api.server(tls, this::opened);
             synchronized (servers) {
                 servers.add(server);
             }
@@ -63,6 +67,17 @@ final class HttpSide {
     private void opened(HttpConnection connection) {
         connections.add(connection);
         connection.closeHandler(_ -> connections.remove(connection));
+    }
+
+    /** New connections get these certificates. */
+    Future<Void> renew(ServerSSLOptions renewed) {
+        synchronized (servers) {
+            return Future.join(
+                            servers.stream()
+                                    .map(server -> server.updateSSLOptions(renewed, true))
+                                    .toList())
+                    .mapEmpty();
+        }
     }
 
     /** Waits until what has begun is answered, and the answers have left. */

@@ -7,6 +7,7 @@ import coterie.replication.agreed.HostPort;
 import coterie.replication.cluster.JoinAnswer;
 import coterie.replication.cluster.JoinCodec;
 import coterie.replication.cluster.JoinRequest;
+import coterie.replication.vertx.PeerGuard;
 import coterie.replication.vertx.RefusalReason;
 import coterie.replication.vertx.StrangerCall;
 import coterie.ring.ClusterId;
@@ -40,8 +41,10 @@ final class Joining {
 
     private final HostPort contact;
     private final byte[] question;
+    private final PeerGuard guard;
 
-    private Joining(HostPort contact, byte[] question) {
+    private Joining(HostPort contact, byte[] question, PeerGuard guard) {
+        this.guard = guard;
         this.contact = contact;
         this.question = question;
     }
@@ -52,13 +55,14 @@ final class Joining {
      * @param cluster the one that the folder belongs to, or null
      * @throws StartException where this node is not to become a member
      */
-    static JoinAnswer.Joined ask(Identity identity, Identity.Join join, @Nullable ClusterId cluster)
+    static JoinAnswer.Joined ask(
+            Identity identity, Identity.Join join, @Nullable ClusterId cluster, PeerGuard guard)
             throws StartException {
         // Once it is a member the others rely on it, so it should be able to start.
         mustBeFree(identity.peer(), "hear peers");
         mustBeFree(identity.http(), "serve clients");
         JoinRequest request = request(identity, join, cluster);
-        Joining joining = new Joining(join.contact(), JoinCodec.encode(request));
+        Joining joining = new Joining(join.contact(), JoinCodec.encode(request), guard);
         Vertx vertx = Loops.vertx(1);
         try {
             return joining.ask(vertx);
@@ -121,7 +125,7 @@ final class Joining {
     private JoinAnswer askOnce(Vertx vertx) throws StartException, InterruptedException {
         try {
             byte[] answer =
-                    StrangerCall.ask(vertx, contact, question, ANSWER_PATIENCE)
+                    StrangerCall.ask(vertx, guard, contact, question, ANSWER_PATIENCE)
                             .toCompletionStage()
                             .toCompletableFuture()
                             .get();

@@ -11,6 +11,7 @@ import coterie.storage.core.StorageSettings;
 import coterie.storage.lmdb.ClaimedFolder;
 import coterie.storage.lmdb.DataFolder;
 import coterie.storage.lmdb.DurableFile;
+import coterie.storage.lmdb.FolderImage;
 import coterie.storage.lmdb.FolderRefusedException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -136,5 +137,25 @@ final class LmdbStorage implements Storage {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    @Override
+    public void finishUpgrade() throws IOException {
+        folder.finishUpgrade();
+    }
+
+    @Override
+    public DurableFile collected() {
+        return folder.collected();
+    }
+
+    @Override
+    public FolderImage image() throws IOException {
+        return folder.image();
+    }
+
+    @Override
+    public int madeBy() {
+        return folder.madeBy();
     }
 }

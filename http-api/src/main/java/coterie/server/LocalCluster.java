@@ -212,7 +212,9 @@ public final class LocalCluster {
 
     /** Where clients find the nodes, in the order of their names. */
     public List<String> urls() {
-        return identities.values().stream().map(identity -> "http://" + identity.http()).toList();
+        return identities.values().stream()
+                .map(identity -> settings.security().scheme() + "://" + identity.http())
+                .toList();
     }
 
     /** The node, or null where it does not run. */

@@ -88,7 +88,7 @@ final class Readiness {
                         case FORMER_MEMBER, RUNS_TWICE -> true;
                         case UNKNOWN_NODE, OTHER_FOUNDERS, INCOMPATIBLE_VERSION -> !isLetIn;
                         // A member goes on alone where its peers' addresses were given to others.
-                        case OTHER_CLUSTER -> !isLetIn && founds;
+                        case OTHER_CLUSTER, UNTRUSTED -> !isLetIn && founds;
                         case null, default -> false;
                     };
             if (counts) {

@@ -12,19 +12,15 @@ import coterie.replication.cluster.Admission;
 import coterie.replication.cluster.DiskRegistry;
 import coterie.replication.cluster.JoinAnswer;
 import coterie.replication.cluster.JoinCodec;
-import coterie.replication.shard.HintSettings;
-import coterie.replication.shard.NodeSettings;
-import coterie.replication.shard.RepairSettings;
-import coterie.replication.shard.RingSettings;
 import coterie.replication.shard.ShardParts;
 import coterie.replication.vertx.PeerSettings;
 import coterie.replication.vertx.PeerTransport;
 import coterie.replication.vertx.ShardLoop;
 import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
-import coterie.storage.SiblingLimits;
 import coterie.storage.StorageEngine;
 import coterie.storage.lmdb.ClaimedFolder;
+import coterie.telemetry.Spans;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
@@ -34,8 +30,8 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,8 +45,6 @@ import org.slf4j.LoggerFactory;
 public final class Server {
 
     private static final Logger LOG = LoggerFactory.getLogger(Server.class);
-    private static final int SIBLINGS_SIZE_FACTOR = 10;
-    private static final int REQUESTS_IN_FLIGHT = NodeSettings.DEFAULT.requestsInFlight();
 
     private final Identity identity;
     private final Settings settings;
@@ -69,6 +63,9 @@ public final class Server {
     private final Gate gate = new Gate("the node is starting");
     private final Readiness readiness;
     private final boolean isFirst;
+    private final NodeSecurity security;
+    private final CollectionMark collected;
+    private final @Nullable Spans spans;
 
     /**
      * What the process gives a node.
@@ -114,8 +111,10 @@ public final class Server {
             Storage storage,
             Beginning beginning,
             Host host,
+            NodeSecurity security,
             Vertx vertx)
             throws StartException {
+        this.security = security;
         this.identity = identity;
         this.settings = settings;
         this.isFirst = beginning.isFirst();
@@ -132,7 +131,20 @@ public final class Server {
                         host.broken());
         this.stores = new ShardStores(storage, transport.shards(), host.version());
         PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-        this.agreement = new AgreementParts(identity, own, storage, found, transport, registry);
+        this.agreement =
+                new AgreementParts(
+                        identity,
+                        own,
+                        storage,
+                        found,
+                        transport,
+                        registry,
+                        settings.holdsUpgrade());
+        this.collected =
+                new CollectionMark(
+                        storage.collected(),
+                        settings.tombstonesMinAge(),
+                        transport.shards().getFirst());
         this.lives = new LivesFile(storage.lives(), life, transport.shards().getFirst().mailbox());
         this.wires = host.wires();
         this.node = node(registry);
@@ -149,26 +161,33 @@ public final class Server {
         this.readiness = new Readiness(node, transport, gate, farewells, beginning.founds());
         Events.show(transport, registry);
         this.collections = Events.showProcess(registry);
-        HttpApi api =
-                new HttpApi(
-                        vertx,
-                        new HttpApi.Parts(
-                                node,
-                                node.strongKeys(),
-                                node,
-                                node,
-                                clusterId,
-                                new KnownAddresses(identity, node, transport),
-                                stores,
-                                new RepairView(node, stores.engines(), transport.shards()),
-                                gate,
-                                registry,
-                                settings.limits().valueBytes(),
-                                Math.max(
-                                        4L * settings.limits().valueBytes(),
-                                        Runtime.getRuntime().maxMemory() / 4),
-                                settings.idleTimeout()));
-        this.http = new HttpSide(api);
+        security.show(registry);
+        this.spans = Spans.of(settings.telemetry(), identity.id());
+        this.http =
+                new HttpSide(
+                        new HttpApi(vertx, apiParts(clusterId, storage, registry)),
+                        security.forClients());
+    }
+
+    private HttpApi.Parts apiParts(
+            ClusterId clusterId, Storage storage, PrometheusMeterRegistry registry) {
+        RepairView repair = new RepairView(node, stores.engines(), transport.shards());
+        return new HttpApi.Parts(
+                node,
+                node.strongKeys(),
+                node,
+                node,
+                clusterId,
+                new KnownAddresses(identity, node, transport),
+                stores,
+                repair,
+                new NodeBackups(clusterId, node, storage, agreement, repair, collected, gate),
+                gate,
+                registry,
+                settings.limits().valueBytes(),
+                settings.clients(),
+                settings.security(),
+                spans);
     }
 
     /**
@@ -179,11 +198,12 @@ public final class Server {
     public static Server start(Identity identity, Settings settings, Host host)
             throws StartException {
         Identity served = ChosenPort.in(identity);
+        NodeSecurity security = new NodeSecurity(served, settings.security());
         ClaimedFolder folder = LmdbStorage.claim(served);
         Beginning beginning;
         Storage storage;
         try {
-            beginning = Beginning.of(served, settings, folder);
+            beginning = Beginning.of(served, settings, folder, security.guard());
             storage = LmdbStorage.open(folder, beginning, served, settings, host.cores());
         } catch (StartException | RuntimeException e) {
             LmdbStorage.giveBack(folder);
@@ -192,7 +212,7 @@ public final class Server {
         Vertx vertx = Loops.vertx(Math.max(1, Math.min(storage.shards(), host.cores())));
         Server server = null;
         try {
-            server = new Server(served, settings, storage, beginning, host, vertx);
+            server = new Server(served, settings, storage, beginning, host, security, vertx);
             server.bind();
             return server;
         } catch (StartException | RuntimeException e) {
@@ -226,6 +246,7 @@ public final class Server {
         node.start();
         agreement.start();
         farewells.start();
+        security.start(vertx, http, node.agreed());
         transport.answerStrangersBy(this::answer);
     }
 
@@ -265,11 +286,13 @@ public final class Server {
                 found.founders(),
                 found.founders(),
                 life,
-                PeerSettings.Limits.forValuesOf(settings.limits().valueBytes()));
+                PeerSettings.Limits.forValuesOf(settings.limits().valueBytes()),
+                security.guard(),
+                settings.holdsUpgrade());
     }
 
     private Node node(PrometheusMeterRegistry registry) {
-        Events events = new Events(registry);
+        Events events = new Events(registry, collected);
         List<ShardParts> parts = new ArrayList<>();
         List<StorageEngine> engines = stores.engines();
         for (ShardLoop loop : transport.shards()) {
@@ -280,34 +303,14 @@ public final class Server {
                             engines.get(loop.index()),
                             events));
         }
-        SiblingLimits limits =
-                new SiblingLimits(
-                        settings.limits().siblings(),
-                        (long) SIBLINGS_SIZE_FACTOR * settings.limits().valueBytes());
+
         return new Node(
                 identity.id(),
                 agreement.state(),
-                new NodeSettings(
-                        limits,
-                        settings.probeInterval().toNanos(),
-                        REQUESTS_IN_FLIGHT,
-                        new HintSettings(
-                                settings.hints().enabled(), settings.hints().maxAge().toMillis()),
-                        new RepairSettings(
-                                settings.antiEntropy().enabled(),
-                                settings.antiEntropy().interval().toMillis(),
-                                settings.tombstonesMinAge().toMillis()),
-                        backgroundBytesPerShard(parts.size()),
-                        new RingSettings(settings.ringLease().toNanos(), settings.voters())),
+                settings.forNode(parts.size()),
                 parts,
                 agreement.agreement(),
                 lives.memory());
-    }
-
-    /** What a shard may spend, where the operator has said what the node may; else 0. */
-    private long backgroundBytesPerShard(int shards) {
-        OptionalLong ofNode = settings.backgroundBytesPerSecond();
-        return ofNode.isEmpty() ? 0 : Math.max(1, ofNode.getAsLong() / shards);
     }
 
     /**
@@ -326,7 +329,7 @@ public final class Server {
 
     /** Where clients find it. */
     public String url() {
-        return "http://" + identity.http();
+        return settings.security().scheme() + "://" + identity.http();
     }
 
     /** What clients may ask of it, for those in the same process; none of it passes the gate. */
@@ -356,9 +359,9 @@ public final class Server {
         Steps.quietly(transport.close());
         agreement.abandon();
         lives.abandon();
+        collected.abandon();
         boolean clean = stores.close(Steps.PATIENCE);
-        Steps.quietly(vertx.close());
-        collections.close();
+        endThreads();
         return clean;
     }
 
@@ -369,9 +372,17 @@ public final class Server {
         Future<Void> aborted = transport.abort();
         agreement.abandon();
         lives.abandon();
+        collected.abandon();
         stores.abandon();
         Steps.quietly(aborted);
+        endThreads();
+    }
+
+    private void endThreads() {
         Steps.quietly(vertx.close());
         collections.close();
+        if (spans != null) {
+            spans.close();
+        }
     }
 }

@@ -3,6 +3,8 @@ package coterie.server;
 import coterie.storage.Mailbox;
 import coterie.storage.StorageEngine;
 import coterie.storage.lmdb.DurableFile;
+import coterie.storage.lmdb.FolderImage;
+import java.io.IOException;
 
 /** A node's data folder, held open. */
 interface Storage {
@@ -18,6 +20,18 @@ interface Storage {
 
     /** The file for where this node was found at its last start. */
     DurableFile address();
+
+    /** From now on older programs refuse the folder. */
+    void finishUpgrade() throws IOException;
+
+    /** The file for when this node last forgot a deletion. */
+    DurableFile collected();
+
+    /** All shards as they are now. */
+    FolderImage image() throws IOException;
+
+    /** The release that made it, from 1. */
+    int madeBy();
 
     /** Opens a shard. Its engine calls back on the mailbox. */
     StorageEngine open(int shard, Mailbox mailbox);

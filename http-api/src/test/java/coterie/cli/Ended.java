@@ -1,5 +1,7 @@
 package coterie.cli;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.ByteArrayOutputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -11,6 +13,12 @@ record Ended(int status, String out, String err) {
     /** Runs a command in this process. One at a time. */
     static Ended of(String... arguments) {
         return into(new ByteArrayOutputStream(), arguments);
+    }
+
+    /** What it printed, which it must have done without a failure. */
+    String printed() {
+        assertThat(status).as(out + err).isZero();
+        return out;
     }
 
     /** Runs a command that prints into a stream. */

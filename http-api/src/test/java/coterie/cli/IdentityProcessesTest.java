@@ -74,15 +74,13 @@ class IdentityProcessesTest {
     private ApiClient.Answer put(int place, String key, String value, Map<String, String> headers) {
         Map<String, String> all = new TreeMap<>(headers);
         all.put("Content-Type", "text/plain");
-        // The process at this port may be another one at the next request.
-        all.put("Connection", "close");
+
         return client(place)
                 .request("PUT", "/v1/kv/b/" + key, all, value.getBytes(StandardCharsets.UTF_8));
     }
 
     private String get(int place, String path) {
-        byte[] body =
-                client(place).request("GET", path, Map.of("Connection", "close"), null).body();
+        byte[] body = client(place).request("GET", path, Map.of(), null).body();
         return new String(body, StandardCharsets.UTF_8);
     }
 

@@ -5,20 +5,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import coterie.client.Coterie;
+import coterie.verify.Canary;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,35 +39,65 @@ class MixedClusterTest {
 
     @Test
     @Tag("long")
-    void serveTogetherAndAreReplacedOneByOne() throws Exception {
+    void serveTogetherAndAreReplacedOneByOneAndOneIsTakenBack() throws Exception {
         String released = buildFirstRelease();
-        try (ProcessCluster cluster = new ProcessCluster(folder, 3, 4)) {
+        try (ProcessCluster cluster =
+                new ProcessCluster(folder, 3, 4, "--anti-entropy.interval=30s")) {
             cluster.runs(0, released);
             cluster.runs(1, released);
+            cluster.tells(2, "--upgrade.hold");
             cluster.startAll();
-            writeThroughAll(cluster, "together", 0, 1, 2);
-            assertThat(cluster.client(2).get("/v1/strong/b/k").body())
-                    .asString(StandardCharsets.UTF_8)
-                    .contains("not-ready", "every member");
-            assertAllIsReadFromAll(cluster, 0, 1, 2);
+            try (Load load =
+                    new Load(
+                            new Canary(
+                                    Coterie.of(cluster.url(0), cluster.url(1), cluster.url(2)),
+                                    "canary",
+                                    false))) {
+                writeThroughAll(cluster, "together", 0, 1, 2);
+                assertNothingNewIsOn(cluster);
+                assertThat(cluster.join(3, 0).line()).startsWith("ready ");
+                await("n4 is active", () -> activeMembers(cluster, 2) == 4);
 
-            assertThat(cluster.join(3, 0).line()).startsWith("ready ");
-            await("n4 is active", () -> activeMembers(cluster, 2) == 4);
-            writeThroughAll(cluster, "joined", 0, 1, 2, 3);
+                restart(cluster, load, 0, null);
+                restart(cluster, load, 1, null);
+                assertNothingNewIsOn(cluster);
+                restart(cluster, load, 1, released);
+                assertAllIsReadFromAll(cluster, 0, 1, 2, 3);
 
-            for (int node : List.of(0, 1)) {
-                NodeUnderTest old = Objects.requireNonNull(cluster.process(node));
-                old.terminate();
-                assertThat(old.exitStatus()).isZero();
-                cluster.runs(node, null);
-                cluster.start(node);
-                writeThroughAll(cluster, "upgraded n" + (node + 1), 0, 1, 2, 3);
+                cluster.tells(2);
+                restart(cluster, load, 2, null);
+                assertNothingNewIsOn(cluster);
+                restart(cluster, load, 1, null);
+                await(
+                        "there are strong keys",
+                        () -> cluster.client(1).get("/v1/strong/b/k").status() == 404);
+                assertAllIsReadFromAll(cluster, 0, 1, 2, 3);
+                System.out.println(load.assertGood());
             }
-            assertAllIsReadFromAll(cluster, 0, 1, 2, 3);
-            await(
-                    "there are strong keys",
-                    () -> cluster.client(2).get("/v1/strong/b/k").status() == 404);
+            cluster.kill(1);
+            cluster.runs(1, released);
+            cluster.launch(1);
+            assertThat(Objects.requireNonNull(cluster.process(1)).line())
+                    .contains("newer than this program");
         }
+    }
+
+    private void restart(ProcessCluster cluster, Load load, int node, @Nullable String classPath) {
+        NodeUnderTest before = Objects.requireNonNull(cluster.process(node));
+        before.terminate();
+        assertThat(before.exitStatus()).isZero();
+        load.goOn();
+        cluster.runs(node, classPath);
+        cluster.start(node);
+        load.goOn();
+        writeThroughAll(cluster, "after " + written.size(), 0, 1, 2, 3);
+    }
+
+    private static void assertNothingNewIsOn(ProcessCluster cluster) {
+        assertThat(Ended.of("get", "--strong", "b", "k", "--url", cluster.url(2)).err())
+                .contains("not-ready", "every member");
+        assertThat(Ended.of("token", "create", "a", "--role=admin", "--url", cluster.url(2)).err())
+                .contains("not-ready", "every member");
     }
 
     /** From the project's history; the launcher of then builds itself. */

@@ -15,13 +15,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** A process of its own that runs {@code coterie serve}. */
 final class NodeUnderTest implements AutoCloseable {
 
     private static final long PATIENCE_SECONDS = 60;
-    private static final int LEAST_PORT = 15_000;
-    private static final int PORTS = 15_000;
+    private static final int PORTS = 6_000;
+
+    /**
+     * Each of the two processes that run tests has its own range, with room for a dev cluster's
+     * peers above it.
+     */
+    private static final int LEAST_PORT =
+            "fork-2".equals(System.getProperty("coterie.fork")) ? 23_000 : 15_000;
 
     private static final AtomicInteger nextPort =
             new AtomicInteger((int) (System.nanoTime() / 1_000 % PORTS));
@@ -170,5 +177,30 @@ final class NodeUnderTest implements AutoCloseable {
     @Override
     public void close() {
         kill();
+    }
+
+    /** What Linux and the JVM say that a process holds. */
+    record Footprint(long liveHeapMiB, long residentMiB, long descriptors) {}
+
+    /** After a full collection; mapped files are left out of what is resident. */
+    Footprint footprint() throws IOException {
+        Path proc = Path.of("/proc/" + process.pid());
+        Process jcmd =
+                new ProcessBuilder(
+                                System.getProperty("java.home") + "/bin/jcmd",
+                                "" + process.pid(),
+                                "GC.class_histogram")
+                        .start();
+        String total =
+                new String(jcmd.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+        String resident =
+                Files.readString(proc.resolve("status"))
+                        .replaceFirst("(?s).*RssAnon:\\s*(\\d+).*", "$1");
+        try (Stream<Path> open = Files.list(proc.resolve("fd"))) {
+            return new Footprint(
+                    Long.parseLong(total.substring(total.lastIndexOf(' ') + 1)) >> 20,
+                    Long.parseLong(resident) >> 10,
+                    open.count());
+        }
     }
 }

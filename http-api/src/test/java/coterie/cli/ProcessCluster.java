@@ -34,6 +34,7 @@ final class ProcessCluster implements AutoCloseable {
     private final CuttableLink[] links;
     private final @Nullable NodeUnderTest[] running;
     private final Map<Integer, String> classPaths = new TreeMap<>();
+    private final Map<Integer, List<String>> ownFlags = new TreeMap<>();
     private volatile int cutAfter;
 
     /**
@@ -72,6 +73,11 @@ final class ProcessCluster implements AutoCloseable {
         } else {
             classPaths.put(node, classPath);
         }
+    }
+
+    /** From its next start on the node has these flags besides those of all. */
+    void tells(int node, String... flags) {
+        ownFlags.put(node, List.of(flags));
     }
 
     private static int number(String id) {
@@ -147,6 +153,7 @@ final class ProcessCluster implements AutoCloseable {
         arguments.addAll(List.of("--peer", "127.0.0.1:" + peers.get(node)));
         arguments.addAll(List.of(how));
         arguments.addAll(settings);
+        arguments.addAll(ownFlags.getOrDefault(node, List.of()));
         String classPath = classPaths.get(node);
         List<String> java = classPath == null ? List.of() : List.of("-cp", classPath);
         return NodeUnderTest.start(folder, java, arguments.toArray(new String[0]));

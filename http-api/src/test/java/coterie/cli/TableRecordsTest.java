@@ -98,4 +98,9 @@ class TableRecordsTest {
         assertThat(found).isNotNull();
         assertThat(found.line()).isEqualTo(4);
     }
+
+    @Test
+    void aFileOfUnusualBlanksAloneHasNoHead() {
+        assertThatThrownBy(() -> rows("\f")).hasMessageContaining("neither JSON nor the head");
+    }
 }

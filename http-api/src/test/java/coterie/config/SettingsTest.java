@@ -44,7 +44,7 @@ class SettingsTest {
         assertThat(settings.storage().shards()).isEmpty();
         assertThat(settings.storage().reserveBytes()).isEqualTo(16L << 20);
         assertThat(settings.limits()).isEqualTo(new Settings.Limits(1 << 20, 100));
-        assertThat(settings.idleTimeout()).isEqualTo(Duration.ofMinutes(2));
+        assertThat(settings.clients().idleTimeout()).isEqualTo(Duration.ofMinutes(2));
         assertThat(settings.probeInterval()).isEqualTo(Duration.ofSeconds(1));
         assertThat(settings.hints())
                 .isEqualTo(new Settings.Hints(true, Duration.ofHours(3), 1L << 30));
@@ -58,7 +58,10 @@ class SettingsTest {
 
     @Test
     void aConnectionMayBeSilentForLongerThanAnyRequestTakes() throws IOException {
-        assertThat(Settings.from(file("connections: { idle-timeout: 620s }")).idleTimeout())
+        assertThat(
+                        Settings.from(file("connections: { idle-timeout: 620s }"))
+                                .clients()
+                                .idleTimeout())
                 .isEqualTo(Duration.ofSeconds(620));
         assertInvalid(flag(Setting.IDLE_TIMEOUT, "60s"), "connections.idle-timeout", "60s", "61s");
         assertInvalid(flag(Setting.IDLE_TIMEOUT, "25h"), "connections.idle-timeout", "1d");
@@ -141,10 +144,10 @@ class SettingsTest {
 
     @Test
     void anUnknownSettingNamesTheNearestOne() {
-        assertThatThrownBy(() -> file("anti-entropie:\n  interval: 1m\n"))
+        assertThatThrownBy(() -> Settings.from(file("anti-entropie:\n  interval: 1m\n")))
                 .hasMessageContaining("'anti-entropie.interval'")
                 .hasMessageContaining("anti-entropy.interval");
-        assertThatThrownBy(() -> file("partitons: 8\n"))
+        assertThatThrownBy(() -> Settings.from(file("partitons: 8\n")))
                 .hasMessageContaining("nearest known one is partitions");
         assertThat(SettingSources.nearestFlag("--anti-entropy.intervall", List.of()))
                 .isEqualTo("--anti-entropy.interval");

@@ -1,9 +1,15 @@
 package coterie.http;
 
+import coterie.config.ClientLimits;
+import coterie.config.SecuritySettings;
+import coterie.config.SettingSources;
+import coterie.config.Settings;
+import coterie.replication.api.ListRequest;
 import coterie.replication.api.StrongKeys;
 import coterie.ring.ClusterId;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
+import coterie.ring.Target;
 import coterie.storage.StorageStatistics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
@@ -16,8 +22,11 @@ import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.net.impl.ConnectionBase;
 import io.vertx.ext.web.Route;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAccumulator;
 import java.util.concurrent.atomic.LongAdder;
@@ -32,6 +41,7 @@ public final class ApiServer implements AutoCloseable {
     final FakeStore store;
     final FakeRepair repair = new FakeRepair();
     final Gate gate = new Gate("starting");
+    final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     final LongAdder bytesRead = new LongAdder();
     final LongAccumulator longestWrite = new LongAccumulator(Math::max, 0);
 
@@ -48,6 +58,31 @@ public final class ApiServer implements AutoCloseable {
 
     /** One with these strong keys. */
     public ApiServer(int members, StrongKeys strong) {
+        this(members, strong, limits(10 * MAX_VALUE_BYTES), Settings.defaults().security());
+    }
+
+    /** One that goes by these settings. */
+    ApiServer(SettingSources sources) {
+        this(
+                3,
+                new FakeStrongKeys(),
+                Settings.from(sources).clients(),
+                Settings.from(sources).security());
+    }
+
+    private static ClientLimits limits(long bytes) {
+        return new ClientLimits(
+                10_000,
+                10_000,
+                bytes,
+                100,
+                ListRequest.MAX_LIMIT,
+                Duration.ofSeconds(30),
+                Duration.ofMinutes(2));
+    }
+
+    private ApiServer(
+            int members, StrongKeys strong, ClientLimits limits, SecuritySettings security) {
         this.store = new FakeStore(members);
         gate.open();
         this.api =
@@ -64,12 +99,14 @@ public final class ApiServer implements AutoCloseable {
                                 new Addresses(),
                                 new Status(),
                                 repair,
+                                new Backups(),
                                 gate,
-                                new PrometheusMeterRegistry(PrometheusConfig.DEFAULT),
+                                registry,
                                 MAX_VALUE_BYTES,
-                                10 * MAX_VALUE_BYTES,
-                                Duration.ofMinutes(2)));
-        HttpServer server = api.server(this::opened);
+                                limits,
+                                security,
+                                null));
+        HttpServer server = api.server(null, this::opened);
         try {
             this.port =
                     server.listen(0, "127.0.0.1")
@@ -182,6 +219,23 @@ public final class ApiServer implements AutoCloseable {
         public void storage(Consumer<List<StorageStatistics>> listener) {
             listener.accept(
                     List.of(new StorageStatistics(7, 4096, 65536, 1, 2, 3, 0, 0, 0, 0, 0, false)));
+        }
+    }
+
+    private static final class Backups implements BackupSource {
+        @Override
+        public void backUp(Target target) throws IOException {
+            throw new IOException("the ring is changing");
+        }
+
+        @Override
+        public Buckets buckets() {
+            return new Buckets(new TreeSet<>(Set.of("b")), new TreeSet<>(), new TreeSet<>());
+        }
+
+        @Override
+        public Horizon horizon() {
+            return new Horizon("", "", false, 2, 1);
         }
     }
 }

@@ -140,7 +140,7 @@ final class FakeStore implements KeyValueStore, ClusterView, ClusterChanges {
                         value,
                         1_795_255_200_123L,
                         3,
-                        new SiblingLimits(4, 1 << 20));
+                        new SiblingLimits(4, 16 << 20));
         return switch (write.apply(held, dots)) {
             case Change.Store store -> {
                 records.put(request.key(), store.record());

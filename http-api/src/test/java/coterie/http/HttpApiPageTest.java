@@ -32,7 +32,7 @@ class HttpApiPageTest {
     /** Where the code names a header, or gives an answer one. */
     private static final Pattern HEADER =
             Pattern.compile(
-                    "\"(Coterie-[\\w-]+)\"|HttpHeaders\\.([A-Z_]+)\\b|Header\\(\"([\\w-]+)\"");
+                    "\"((?:Coterie|Sec|X)-[\\w-]+)\"|HttpHeaders\\.([A-Z_]+)\\b|Header\\(\"([\\w-]+)\"");
 
     private static ApiServer api;
 
@@ -53,7 +53,8 @@ class HttpApiPageTest {
             Set<HttpMethod> methods = route.methods() == null ? Set.of() : route.methods();
             for (HttpMethod method : methods) {
                 String target = route.getName().replaceAll("\\{\\w+}", "x");
-                if ((api.request(method.name(), target).status() == 501) == planned) {
+                if ((api.request(method.name(), target, "Coterie-Timeout-Ms: 10").status() == 501)
+                        == planned) {
                     routes.add(method + " " + route.getName());
                 }
             }
@@ -110,6 +111,7 @@ class HttpApiPageTest {
                         .forEach(name -> ofCode.add(lowerCase(name)));
             }
         }
+        ofCode.add("traceparent"); // OpenTelemetry reads it
 
         Set<String> ofPage = new TreeSet<>();
         for (String heading : List.of("## Request headers", "## Answer headers")) {

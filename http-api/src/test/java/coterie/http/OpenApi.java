@@ -20,10 +20,17 @@ final class OpenApi {
 
     /** No operation names them, since any answer may have them. */
     private static final Set<String> GENERAL =
-            Set.of("date", "cache-control", "connection", "content-type", "content-length");
+            Set.of(
+                    "date",
+                    "cache-control",
+                    "connection",
+                    "content-type",
+                    "content-length",
+                    "x-request-id",
+                    "coterie-explanation");
 
     /** Any request may be answered so, which is the operations' {@code default}. */
-    private static final Set<Integer> ANY = Set.of(400, 414, 417, 431, 500);
+    private static final Set<Integer> ANY = Set.of(400, 401, 403, 414, 417, 429, 431, 500);
 
     private OpenApi() {}
 

@@ -124,7 +124,8 @@ class FenceTest {
                 null,
                 Tombstone.TOMBSTONE,
                 new QuorumTerms(3, Count.Word.ONE, Quorum.Kind.SLOPPY),
-                TIMEOUT_MILLIS);
+                TIMEOUT_MILLIS,
+                false);
     }
 
     @Test

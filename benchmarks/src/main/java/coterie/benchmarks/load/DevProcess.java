@@ -75,11 +75,11 @@ public final class DevProcess implements AutoCloseable {
         command.addAll(settings);
         ProcessBuilder builder = new ProcessBuilder(command).redirectError(Redirect.INHERIT);
         // Nodes come and go here, and nobody wants to read of it.
+        builder.environment().putIfAbsent("COTERIE_LOG_LEVEL", "warn");
         builder.environment()
                 .merge(
                         "COTERIE_JAVA_OPTS",
-                        "-Dorg.slf4j.simpleLogger.log.coterie.replication=warn "
-                                + String.join(" ", flags),
+                        String.join(" ", flags),
                         (given, ours) -> ours + " " + given);
         Process process = builder.start();
         DevProcess cluster = new DevProcess(process, nodes, folder, httpPort);

@@ -19,6 +19,7 @@ import coterie.storage.version.Content;
 import coterie.storage.version.Dot;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
+import coterie.telemetry.Logging;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
@@ -60,8 +61,7 @@ import org.openjdk.jmh.annotations.Warmup;
 public class FrameRoundTripBenchmark {
     static {
         // Nobody wants to read that connections end when the benchmark does.
-        System.setProperty("org.slf4j.simpleLogger.log.coterie", "warn");
-        System.setProperty("org.slf4j.simpleLogger.log.io.netty", "error");
+        Logging.level("warn");
     }
 
     private static final NodeId ASKS = new NodeId("n1");

@@ -6,6 +6,7 @@ import coterie.config.Settings;
 import coterie.server.LocalCluster;
 import coterie.server.Server;
 import coterie.server.StartException;
+import coterie.telemetry.Logging;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -49,8 +50,7 @@ import org.openjdk.jmh.annotations.Warmup;
 public class HttpRoundTripBenchmark {
     static {
         // Nobody wants to read that connections end when the benchmark does.
-        System.setProperty("org.slf4j.simpleLogger.log.coterie", "warn");
-        System.setProperty("org.slf4j.simpleLogger.log.io.netty", "error");
+        Logging.level("warn");
     }
 
     private static final int VALUE_BYTES = 1024;

@@ -10,6 +10,7 @@ import coterie.ring.NodeId;
 import coterie.server.LocalCluster;
 import coterie.server.Server;
 import coterie.server.StartException;
+import coterie.telemetry.Logging;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -44,8 +45,7 @@ final class StandingCluster implements AutoCloseable {
 
     static {
         // Clusters are killed here, one node after the other, and nobody wants to read of it.
-        System.setProperty("org.slf4j.simpleLogger.log.coterie", "warn");
-        System.setProperty("org.slf4j.simpleLogger.log.io.netty", "error");
+        Logging.level("warn");
     }
 
     private final Shape shape;

@@ -30,10 +30,13 @@ public final class AgreedCodec {
     private static final int STATE_FORMAT_WITH_ID = 2;
 
     /**
-     * The newest version: each bucket ends with its earlier n, and the terms of strong keys follow
-     * the id, which is empty where there is none.
+     * Each bucket ends with its earlier n, and the terms of strong keys follow the id, which is
+     * empty where there is none.
      */
-    public static final int NEWEST_STATE_FORMAT = 3;
+    private static final int STATE_FORMAT_WITH_STRONG = 3;
+
+    /** The newest version: the credentials follow. */
+    public static final int NEWEST_STATE_FORMAT = 4;
 
     /** The version of a command's layout. */
     public static final int COMMAND_FORMAT = 1;
@@ -51,6 +54,8 @@ public final class AgreedCodec {
     private static final int SET_STRONG_COPIES = 11;
     private static final int ACCEPT_LOSS = 12;
     private static final int SET_BUCKET_ANEW = 13;
+    private static final int ADD_CREDENTIAL = 14;
+    private static final int REVOKE_CREDENTIAL = 15;
 
     /** A word in place of a number of replicas is told from {@link #FIRST_WORD} on. */
     private static final List<Count.Word> WORDS = List.of(Count.Word.values());
@@ -61,8 +66,11 @@ public final class AgreedCodec {
 
     /** The oldest version in which the state can be told, so that older members read it, too. */
     public static int formatOf(AgreedState state) {
-        if (state.strong().areAgreed()) {
+        if (!state.credentials().isEmpty()) {
             return NEWEST_STATE_FORMAT;
+        }
+        if (state.strong().areAgreed()) {
+            return STATE_FORMAT_WITH_STRONG;
         }
         return state.id() == null ? STATE_FORMAT : STATE_FORMAT_WITH_ID;
     }
@@ -84,7 +92,7 @@ public final class AgreedCodec {
                 .forEach((bucket, properties) -> {
                     out.text(bucket);
                     put(out, properties);
-                    if (format >= NEWEST_STATE_FORMAT) {
+                    if (format >= STATE_FORMAT_WITH_STRONG) {
                         out.u16(properties.earlierN().bits());
                     }
                 });
@@ -92,8 +100,12 @@ public final class AgreedCodec {
             ClusterId id = state.id();
             out.text(id == null ? "" : id.value());
         }
-        if (format >= NEWEST_STATE_FORMAT) {
+        if (format >= STATE_FORMAT_WITH_STRONG) {
             StrongTermsCodec.put(out, state.strong());
+        }
+        if (format >= NEWEST_STATE_FORMAT) {
+            out.varint(state.credentials().size());
+            state.credentials().values().forEach(one -> one.encode(out));
         }
         return out.toBytes();
     }
@@ -116,9 +128,10 @@ public final class AgreedCodec {
                             addresses(in),
                             buckets(in, format),
                             format < STATE_FORMAT_WITH_ID ? null : id(in),
-                            format < NEWEST_STATE_FORMAT
+                            format < STATE_FORMAT_WITH_STRONG
                                     ? StrongTerms.NONE
-                                    : StrongTermsCodec.terms(in));
+                                    : StrongTermsCodec.terms(in),
+                            credentials(in, format));
             checkEnd(in);
             return state;
         } catch (IllegalArgumentException e) {
@@ -141,9 +154,21 @@ public final class AgreedCodec {
             buckets.put(
                     bucket(in),
                     properties(in)
-                            .after(new CopyCounts(format < NEWEST_STATE_FORMAT ? 0 : in.u16())));
+                            .after(
+                                    new CopyCounts(
+                                            format < STATE_FORMAT_WITH_STRONG ? 0 : in.u16())));
         }
         return buckets;
+    }
+
+    private static SortedMap<String, Credential> credentials(Input in, int format)
+            throws MalformedException {
+        SortedMap<String, Credential> all = new TreeMap<>();
+        for (int left = format < NEWEST_STATE_FORMAT ? 0 : in.count(2); left > 0; left--) {
+            Credential one = Credential.decode(in);
+            all.put(one.name(), one);
+        }
+        return all;
     }
 
     private static @Nullable ClusterId id(Input in) throws MalformedException {
@@ -158,12 +183,7 @@ public final class AgreedCodec {
         switch (command) {
             case Command.Begin begin -> {
                 out.u8(BEGIN);
-                MembershipCodec.put(out, begin.change());
-                Address address = begin.address();
-                out.u8(address == null ? 0 : 1);
-                if (address != null) {
-                    put(out, address);
-                }
+                put(out, begin);
             }
             case Command.SetMember set -> {
                 out.u8(SET_MEMBER);
@@ -210,6 +230,14 @@ public final class AgreedCodec {
                 out.u8(ACCEPT_LOSS);
                 MembershipCodec.put(out, accept.at());
             }
+            case Command.AddCredential add -> {
+                out.u8(ADD_CREDENTIAL);
+                add.credential().encode(out);
+            }
+            case Command.RevokeCredential revoke -> {
+                out.u8(REVOKE_CREDENTIAL);
+                out.text(revoke.name());
+            }
         }
         return out.toBytes();
     }
@@ -252,8 +280,19 @@ public final class AgreedCodec {
             case SET_DISK -> new Command.SetDisk(new NodeId(in.text()), in.u64());
             case SET_STRONG_COPIES -> new Command.SetStrongCopies(in.u8());
             case ACCEPT_LOSS -> new Command.AcceptLoss(MembershipCodec.epoch(in));
+            case ADD_CREDENTIAL -> new Command.AddCredential(Credential.decode(in));
+            case REVOKE_CREDENTIAL -> new Command.RevokeCredential(in.text());
             default -> throw new MalformedException("command " + kind + " is unknown");
         };
+    }
+
+    private static void put(Output out, Command.Begin begin) {
+        MembershipCodec.put(out, begin.change());
+        Address address = begin.address();
+        out.u8(address == null ? 0 : 1);
+        if (address != null) {
+            put(out, address);
+        }
     }
 
     /** What is not named is told by a 0. */

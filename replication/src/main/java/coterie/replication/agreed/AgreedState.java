@@ -28,18 +28,23 @@ import org.jspecify.annotations.Nullable;
  * @param id the cluster's own one, random, so that no other cluster has it, or null until it is
  *     agreed on: founders begin with nothing in common but the list that they were given
  * @param strong what concerns strong keys
+ * @param credentials by name; while there are none, everybody may do everything
  */
 public record AgreedState(
         Membership membership,
         SortedMap<NodeId, Address> addresses,
         SortedMap<String, BucketProperties> buckets,
         @Nullable ClusterId id,
-        StrongTerms strong) {
+        StrongTerms strong,
+        SortedMap<String, Credential> credentials) {
 
     /** The most buckets of which the properties may be set. */
     public static final int MAX_BUCKETS = 10_000;
 
+    public static final int MAX_CREDENTIALS = 1_000;
+
     public AgreedState {
+        credentials = Collections.unmodifiableSortedMap(new TreeMap<>(credentials));
         addresses = Collections.unmodifiableSortedMap(new TreeMap<>(addresses));
         buckets = Collections.unmodifiableSortedMap(new TreeMap<>(buckets));
     }
@@ -49,7 +54,7 @@ public record AgreedState(
             Membership membership,
             SortedMap<NodeId, Address> addresses,
             SortedMap<String, BucketProperties> buckets) {
-        this(membership, addresses, buckets, null, StrongTerms.NONE);
+        this(membership, addresses, buckets, null, StrongTerms.NONE, new TreeMap<>());
     }
 
     /** Of a cluster that begins. */
@@ -84,6 +89,8 @@ public record AgreedState(
             case Command.SetDisk set -> set(set);
             case Command.SetStrongCopies set -> with(membership, strong.withCopies(set.copies()));
             case Command.AcceptLoss accept -> acceptLoss(accept.at());
+            case Command.AddCredential add -> add(add.credential());
+            case Command.RevokeCredential revoke -> revoke(revoke.name());
         };
     }
 
@@ -92,7 +99,9 @@ public record AgreedState(
         return id != null
                 ? unchanged()
                 : new Applied(
-                        new AgreedState(membership, addresses, buckets, wished, strong), null);
+                        new AgreedState(
+                                membership, addresses, buckets, wished, strong, credentials),
+                        null);
     }
 
     private Applied begin(Command.Begin begin) {
@@ -141,7 +150,8 @@ public record AgreedState(
                 set.bucket(),
                 set.properties()
                         .after(remembers ? before.earlierN().with(before.n()) : CopyCounts.NONE));
-        return new Applied(new AgreedState(membership, addresses, changed, id, strong), null);
+        return new Applied(
+                new AgreedState(membership, addresses, changed, id, strong, credentials), null);
     }
 
     private Applied relocate(Command.Relocate relocate) {
@@ -186,6 +196,37 @@ public record AgreedState(
         return with(membership.goingOnAt(at.next()), strong.withLossAcceptedAt(at.next()));
     }
 
+    private Applied add(Credential credential) {
+        SortedMap<String, Credential> more = new TreeMap<>(credentials);
+        if (more.put(credential.name(), credential) != null) {
+            return rejected(
+                    Reason.CONFLICT,
+                    "the name '" + credential.name() + "' is taken; revoke it first");
+        }
+        return more.size() > MAX_CREDENTIALS
+                ? rejected(
+                        Reason.CONFLICT,
+                        "there are " + MAX_CREDENTIALS + " tokens, which is the limit")
+                : withCredentials(more);
+    }
+
+    private Applied revoke(String name) {
+        SortedMap<String, Credential> fewer = new TreeMap<>(credentials);
+        return fewer.remove(name) == null
+                ? rejected(Reason.UNKNOWN_MEMBER, "there is no token '" + name + "'")
+                : withCredentials(fewer);
+    }
+
+    /** An admin always remains, so the cluster neither locks everybody out nor falls open. */
+    private Applied withCredentials(SortedMap<String, Credential> next) {
+        if (next.values().stream().noneMatch(one -> one.may(Grant.Role.ADMIN, Grant.ALL))) {
+            return rejected(
+                    Reason.CONFLICT,
+                    "nobody would have the role admin:*; create such a token first");
+        }
+        return new Applied(new AgreedState(membership, addresses, buckets, id, strong, next), null);
+    }
+
     private Applied settle(Verdict verdict, SortedMap<NodeId, Address> known) {
         return switch (verdict) {
             case Verdict.Accepted accepted -> with(accepted.next(), known);
@@ -198,11 +239,11 @@ public record AgreedState(
         TreeMap<NodeId, Address> left = new TreeMap<>(known);
         left.keySet().removeAll(next.former());
         StrongTerms kept = strong.passing(membership, next);
-        return new Applied(new AgreedState(next, left, buckets, id, kept), null);
+        return new Applied(new AgreedState(next, left, buckets, id, kept, credentials), null);
     }
 
     private Applied with(Membership next, StrongTerms terms) {
-        return new Applied(new AgreedState(next, addresses, buckets, id, terms), null);
+        return new Applied(new AgreedState(next, addresses, buckets, id, terms, credentials), null);
     }
 
     private Applied unchanged() {

@@ -119,4 +119,10 @@ public sealed interface Command {
      * @param at the epoch in which the operator saw the loss
      */
     record AcceptLoss(Epoch at) implements Command {}
+
+    /** Lets somebody in. From the first one on, nobody else is. */
+    record AddCredential(Credential credential) implements Command {}
+
+    /** Lets somebody in no more. */
+    record RevokeCredential(String name) implements Command {}
 }

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param r the R asked for, or null for the bucket's
  * @param kind the kind of quorum asked for, or null for the bucket's
  * @param timeoutNanos after which the request fails, from when the node takes it
+ * @param trace that follows it, or null
  */
 public record GetRequest(
         Key key,
@@ -20,15 +21,27 @@ public record GetRequest(
         @Nullable Integer n,
         @Nullable Count r,
         Quorum.@Nullable Kind kind,
-        long timeoutNanos) {
+        long timeoutNanos,
+        @Nullable Trace trace) {
+
+    /** One that is not traced. */
+    public GetRequest(
+            Key key,
+            @Nullable CausalContext atLeast,
+            @Nullable Integer n,
+            @Nullable Count r,
+            Quorum.@Nullable Kind kind,
+            long timeoutNanos) {
+        this(key, atLeast, n, r, kind, timeoutNanos, null);
+    }
 
     /** The same read, whose answer must include just this, with so much time left. */
     public GetRequest including(CausalContext seen, long remainingNanos) {
-        return new GetRequest(key, seen, n, r, kind, remainingNanos);
+        return new GetRequest(key, seen, n, r, kind, remainingNanos, trace);
     }
 
     /** The same read, with so much time left. */
     public GetRequest within(long remainingNanos) {
-        return new GetRequest(key, atLeast, n, r, kind, remainingNanos);
+        return new GetRequest(key, atLeast, n, r, kind, remainingNanos, trace);
     }
 }

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param w the W asked for, or null for the bucket's
  * @param kind the kind of quorum asked for, or null for the bucket's
  * @param timeoutNanos after which the request fails, from when the node takes it
+ * @param trace that follows it, or null
  */
 public record PutRequest(
         Key key,
@@ -26,9 +27,10 @@ public record PutRequest(
         @Nullable Integer n,
         @Nullable Count w,
         Quorum.@Nullable Kind kind,
-        long timeoutNanos) {
+        long timeoutNanos,
+        @Nullable Trace trace) {
 
-    /** One whose client was told of no time. */
+    /** One whose client was told of no time, and that is not traced. */
     public PutRequest(
             Key key,
             Value value,
@@ -37,16 +39,16 @@ public record PutRequest(
             @Nullable Count w,
             Quorum.@Nullable Kind kind,
             long timeoutNanos) {
-        this(key, value, seen, null, n, w, kind, timeoutNanos);
+        this(key, value, seen, null, n, w, kind, timeoutNanos, null);
     }
 
     /** The same with so much time. */
     public PutRequest within(long nanos) {
-        return new PutRequest(key, value, seen, latestMillis, n, w, kind, nanos);
+        return new PutRequest(key, value, seen, latestMillis, n, w, kind, nanos, trace);
     }
 
     /** The same, as from a client that has seen this context and this write time. */
     public PutRequest having(CausalContext context, @Nullable Long millis) {
-        return new PutRequest(key, value, context, millis, n, w, kind, timeoutNanos);
+        return new PutRequest(key, value, context, millis, n, w, kind, timeoutNanos, trace);
     }
 }

@@ -22,12 +22,23 @@ import org.jspecify.annotations.Nullable;
  * @param fence the lock's token with which it comes, or null. A client chooses for itself to be
  *     fenced: without a token its request is let through, whatever has touched the key
  * @param timeoutNanos after which the request fails, from when the node takes it
+ * @param trace that follows it, or null
  */
 public record StrongRequest(
-        Key key, @Nullable Action action, @Nullable Fence fence, long timeoutNanos) {
+        Key key,
+        @Nullable Action action,
+        @Nullable Fence fence,
+        long timeoutNanos,
+        @Nullable Trace trace) {
 
     /** The most bytes of a value whatever the settings say: each promise rewrites and sends it. */
     public static final int MAX_VALUE_BYTES = 4 << 20;
+
+    /** One that is not traced. */
+    public StrongRequest(
+            Key key, @Nullable Action action, @Nullable Fence fence, long timeoutNanos) {
+        this(key, action, fence, timeoutNanos, null);
+    }
 
     /** A client asks for a {@link Change}; the others are the steps of transactions. */
     public sealed interface Action {}
@@ -77,7 +88,7 @@ public record StrongRequest(
 
     /** The same, with so much time left. */
     public StrongRequest within(long nanos) {
-        return new StrongRequest(key, action, fence, nanos);
+        return new StrongRequest(key, action, fence, nanos, trace);
     }
 
     /** What the register is asked for, without the request id. */

@@ -86,6 +86,7 @@ public final class MessageCodec {
             case Reply.HeldReply.KIND -> Reply.HeldReply.decode(id, epoch, in);
             case Reply.Stored.KIND -> new Reply.Stored(id, epoch);
             case Reply.Forwarded.KIND -> Reply.Forwarded.decode(id, epoch, in);
+            case Reply.Explained.KIND -> Reply.Explained.decode(id, epoch, in);
             case Reply.Keys.KIND -> Reply.Keys.decode(id, epoch, in);
             case Reply.Refused.KIND -> Reply.Refused.decode(id, epoch, in);
             case Reply.Delivered.KIND -> Reply.Delivered.decode(id, epoch, in);

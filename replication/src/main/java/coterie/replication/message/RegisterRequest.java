@@ -82,7 +82,8 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
             Key key,
             StrongRequest.@Nullable Action action,
             @Nullable Fence fence,
-            int timeoutMillis)
+            int timeoutMillis,
+            boolean isTraced)
             implements RegisterRequest<RegisterReply.Settled> {
 
         static final int KIND = 0x21;
@@ -108,6 +109,7 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
             out.u32(timeoutMillis);
             StrongCodec.encode(out, action);
             RegisterCodec.encode(out, fence);
+            out.u8(isTraced ? 1 : 0);
         }
 
         static Propose decode(long id, Epoch epoch, Input in) throws MalformedException {
@@ -115,7 +117,7 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
             int timeoutMillis = Fields.count(in);
             StrongRequest.Action action = StrongCodec.decodeAction(in);
             Fence fence = RegisterCodec.decodeFence(in);
-            return new Propose(id, epoch, key, action, fence, timeoutMillis);
+            return new Propose(id, epoch, key, action, fence, timeoutMillis, in.u8() != 0);
         }
     }
 

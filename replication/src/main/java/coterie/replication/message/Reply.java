@@ -1,8 +1,10 @@
 package coterie.replication.message;
 
 import coterie.replication.api.Failure.ReplicaState;
+import coterie.replication.api.Trace;
 import coterie.replication.api.WriteOutcome;
 import coterie.ring.Epoch;
+import coterie.ring.NodeId;
 import coterie.storage.SharedRecord;
 import coterie.storage.StoredRecord;
 import coterie.storage.UpdateOutcome;
@@ -17,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 /** The answer to a {@link Request} of the same id. */
 @SuppressWarnings("EnumOrdinal") // the enum promises to be appended to only, and a test holds it
 public sealed interface Reply extends Message
-        permits Reply.HeldReply,
+        permits Reply.Explained,
+                Reply.HeldReply,
                 Reply.Stored,
                 Reply.Delivered,
                 Reply.Forwarded,
@@ -267,6 +270,44 @@ public sealed interface Reply extends Message
                 case EXPIRED -> ReplicaState.TIMEOUT;
                 case UNSUPPORTED, STORAGE_FAILED, MISDIRECTED, OTHER_EPOCH -> ReplicaState.FAILED;
             };
+        }
+    }
+
+    /** The steps of a traced request that was handed on. Its reply follows under the same id. */
+    record Explained(long id, Epoch epoch, List<Trace.Step> steps) implements Reply {
+        static final int KIND = 0xC0;
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.varint(steps.size());
+            for (Trace.Step step : steps) {
+                out.text(step.from().value());
+                out.text(step.to().value());
+                out.text(step.what());
+                out.u64(step.atNanos());
+                out.u64(step.nanos());
+                out.text(step.answer());
+            }
+        }
+
+        static Explained decode(long id, Epoch epoch, Input in) throws MalformedException {
+            List<Trace.Step> steps = new ArrayList<>();
+            for (int left = in.count(2 * Long.BYTES); left > 0; left--) {
+                steps.add(
+                        new Trace.Step(
+                                new NodeId(in.text()),
+                                new NodeId(in.text()),
+                                in.text(),
+                                in.u64(),
+                                in.u64(),
+                                in.text()));
+            }
+            return new Explained(id, epoch, steps);
         }
     }
 }

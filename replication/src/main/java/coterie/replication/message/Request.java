@@ -190,7 +190,8 @@ public sealed interface Request<R extends Reply> extends Message
             @Nullable Long latestMillis,
             Value value,
             QuorumTerms terms,
-            int timeoutMillis)
+            int timeoutMillis,
+            boolean isTraced)
             implements Request<Reply.Forwarded> {
 
         static final int KIND = 0x03;
@@ -198,6 +199,7 @@ public sealed interface Request<R extends Reply> extends Message
         private static final int SLOPPY = 2;
         private static final int TIMED = 4;
         private static final int SESSION = 8;
+        private static final int TRACED = 16;
 
         /** One whose client was told of no time. */
         public ForwardWrite(
@@ -208,7 +210,7 @@ public sealed interface Request<R extends Reply> extends Message
                 Value value,
                 QuorumTerms terms,
                 int timeoutMillis) {
-            this(id, epoch, key, seen, null, value, terms, timeoutMillis);
+            this(id, epoch, key, seen, null, value, terms, timeoutMillis, false);
         }
 
         @Override
@@ -228,7 +230,8 @@ public sealed interface Request<R extends Reply> extends Message
                     (seen != null ? WITH_CONTEXT : 0)
                             | (terms.isSloppy() ? SLOPPY : 0)
                             | (latestMillis != null ? TIMED : 0)
-                            | (terms.kind() == Quorum.Kind.SESSION ? SESSION : 0));
+                            | (terms.kind() == Quorum.Kind.SESSION ? SESSION : 0)
+                            | (isTraced ? TRACED : 0));
             out.u8(terms.n());
             Fields.putRequired(out, terms.count());
             out.u32(timeoutMillis);
@@ -261,7 +264,15 @@ public sealed interface Request<R extends Reply> extends Message
                             : new QuorumTerms(
                                     n, count, Quorum.Kind.SESSION, new CopyCounts(in.u16()));
             return new ForwardWrite(
-                    id, epoch, key, seen, latestMillis, value, terms, timeoutMillis);
+                    id,
+                    epoch,
+                    key,
+                    seen,
+                    latestMillis,
+                    value,
+                    terms,
+                    timeoutMillis,
+                    (flags & TRACED) != 0);
         }
     }
 

@@ -309,7 +309,8 @@ public final class AntiEntropy {
         } else if (result.ending() == Exchange.Ending.VERIFIED) {
             Partnership partnership = partnership(pair);
             partnership.verified = result;
-            partnership.verifiedAtMillis = shard.environment().wallMillis();
+            long tookNanos = shard.environment().nanos() - result.askedAtNanos();
+            partnership.verifiedAtMillis = shard.environment().wallMillis() - tookNanos / 1_000_000;
             shard.happened(Event.EXCHANGE_VERIFIED);
             settle(pair, result.commit());
         } else {

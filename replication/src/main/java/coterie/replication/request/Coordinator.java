@@ -10,6 +10,7 @@ import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumTerms;
 import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.Trace;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.hint.HintKeeping;
 import coterie.replication.message.Reply;
@@ -20,6 +21,7 @@ import coterie.replication.shard.Event;
 import coterie.replication.shard.ForwardedRequests;
 import coterie.replication.shard.Latencies;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.shard.Tracer;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PreferenceList;
@@ -282,7 +284,10 @@ public final class Coordinator {
                         listener.accept(new Reply.Refused(request.id(), shard.epoch(), reason));
                         return;
                     }
-                    coordinate(request, outcome -> listener.accept(answer(request.id(), outcome)));
+                    coordinate(
+                            from,
+                            request,
+                            outcome -> listener.accept(answer(request.id(), outcome)));
                 });
     }
 
@@ -305,7 +310,8 @@ public final class Coordinator {
         forwarded.once(from, request.id(), write, reply -> shard.reply(from, reply));
     }
 
-    private void coordinate(Request.ForwardWrite request, Consumer<WriteOutcome> listener) {
+    private void coordinate(
+            NodeId from, Request.ForwardWrite request, Consumer<WriteOutcome> listener) {
         if (hasLease(request.terms(), listener) && shard.inFlight().admit(listener)) {
             PutRequest put =
                     new PutRequest(
@@ -316,9 +322,20 @@ public final class Coordinator {
                             request.terms().n(),
                             request.terms().count(),
                             request.terms().kind(),
-                            request.timeoutMillis() * 1_000_000L);
+                            request.timeoutMillis() * 1_000_000L,
+                            request.isTraced() ? new Trace() : null);
             Target self = Target.primary(shard.self());
-            write(put, self, request.terms(), false, shard.inFlight().counted(listener));
+            write(
+                    put,
+                    self,
+                    request.terms(),
+                    false,
+                    Tracer.sendingBack(
+                            shard,
+                            put.trace(),
+                            from,
+                            request.id(),
+                            shard.inFlight().counted(listener)));
         }
     }
 

@@ -56,7 +56,7 @@ final class ForwardOperation extends Operation implements Calls.Asker<Reply.Forw
             PreferenceList list,
             List<NodeId> candidates,
             Consumer<WriteOutcome> listener) {
-        super(coordinator.shard(), request.timeoutNanos());
+        super(coordinator.shard(), request.timeoutNanos(), request.trace());
         this.coordinator = coordinator;
         this.request = request;
         this.terms = terms;
@@ -88,6 +88,7 @@ final class ForwardOperation extends Operation implements Calls.Asker<Reply.Forw
         candidates.remove(node);
         if (ask(node, this::forwarded, this)) {
             shard().happened(Event.WRITE_FORWARDED);
+            tracer().asked(Target.primary(node), "coordinate");
             round = round.with(Target.primary(node), ReplicaState.PENDING);
             outcome = Failure.Outcome.UNKNOWN;
         } else {
@@ -172,16 +173,19 @@ final class ForwardOperation extends Operation implements Calls.Asker<Reply.Forw
                 request.latestMillis(),
                 request.value(),
                 terms,
-                remainingMillis());
+                remainingMillis(),
+                request.trace() != null);
     }
 
     @Override
     public void answered(NodeId from, Reply.Forwarded reply) {
+        tracer().heard(from, ReplicaState.OK);
         finish(reply.outcome());
     }
 
     @Override
     public void refused(NodeId from, Reply.Refused refused) {
+        tracer().heard(from, refused.reason().state());
         switch (refused.reason()) {
             case OTHER_EPOCH -> refusedByRing(shard().isToCome(from, refused));
             case STORAGE_FAILED -> failed(from, ReplicaState.FAILED);
@@ -222,6 +226,7 @@ final class ForwardOperation extends Operation implements Calls.Asker<Reply.Forw
     @Override
     public void failed(NodeId to, ReplicaState state) {
         round = round.with(Target.primary(to), state);
+        tracer().heard(to, state);
         finish(round.notMet(Failure.Outcome.UNKNOWN));
     }
 

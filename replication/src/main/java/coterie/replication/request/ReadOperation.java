@@ -65,7 +65,7 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
             GetRequest request,
             QuorumTerms terms,
             Consumer<ReadOutcome> listener) {
-        super(shard, request.timeoutNanos());
+        super(shard, request.timeoutNanos(), request.trace());
         this.replica = replica;
         this.request = request;
         this.terms = terms;
@@ -139,11 +139,12 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
 
     private void ask(Target target) {
         NodeId node = target.node();
+        tracer().asked(target, "read");
         round = round.with(target, ReplicaState.PENDING);
         if (node.equals(shard().self())) {
             replica.read(question(0, target), this::takeOwn);
         } else if (!ask(node, id -> question(id, target), this)) {
-            round = round.with(target, ReplicaState.UNREACHABLE);
+            note(node, ReplicaState.UNREACHABLE);
         }
         if (!target.isPrimary()) {
             shard().happened(Event.READ_FELL_BACK);
@@ -174,6 +175,7 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
     private void hedge() {
         if (stage == Stage.GATHERING) {
             shard().happened(Event.READ_HEDGED);
+            tracer().noted(shard().self(), "hedge");
             wanted++;
             proceed();
             armHedge();
@@ -213,14 +215,19 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
         if (!held.verified()) {
             shard().happened(Event.REPLICA_UNVERIFIED);
         }
-        round = round.with(from, held.verified() ? ReplicaState.OK : ReplicaState.UNVERIFIED);
+        note(from, held.verified() ? ReplicaState.OK : ReplicaState.UNVERIFIED);
         proceed();
     }
 
     @Override
     public void failed(NodeId to, ReplicaState state) {
-        round = round.with(to, state);
+        note(to, state);
         proceed();
+    }
+
+    private void note(NodeId node, ReplicaState state) {
+        round = round.with(node, state);
+        tracer().heard(node, state);
     }
 
     private void proceed() {
@@ -279,7 +286,7 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
         shard().happened(Event.READ_WROTE_BACK);
         new WriteBack(
                         shard(),
-                        request.key(),
+                        request,
                         replies,
                         terms.forWriteBack(),
                         remainingNanos(),

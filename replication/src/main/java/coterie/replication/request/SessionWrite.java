@@ -42,7 +42,13 @@ record SessionWrite(
                 new QuorumTerms(terms.n(), Count.Word.QUORUM, terms.kind(), terms.earlierN());
         GetRequest read =
                 new GetRequest(
-                        request.key(), null, null, null, terms.kind(), request.timeoutNanos());
+                        request.key(),
+                        null,
+                        null,
+                        null,
+                        terms.kind(),
+                        request.timeoutNanos(),
+                        request.trace());
         Consumer<ReadOutcome> write =
                 outcome -> {
                     long left = Math.max(0, deadline - shard.environment().nanos());

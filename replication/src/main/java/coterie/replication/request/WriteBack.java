@@ -2,10 +2,10 @@ package coterie.replication.request;
 
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
+import coterie.replication.api.GetRequest;
 import coterie.replication.api.QuorumTerms;
 import coterie.replication.shard.ReplicationOperation;
 import coterie.replication.shard.ShardContext;
-import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PreferenceList;
 import coterie.ring.Target;
@@ -36,16 +36,16 @@ final class WriteBack extends ReplicationOperation {
      */
     WriteBack(
             ShardContext shard,
-            Key key,
+            GetRequest read,
             Replies replies,
             QuorumTerms terms,
             long timeoutNanos,
             Consumer<Failure.@Nullable QuorumNotMet> listener) {
-        super(shard, key, timeoutNanos);
+        super(shard, read.key(), timeoutNanos, read.trace());
         this.merged = replies.merged();
         this.replies = replies;
         this.listener = listener;
-        List<PreferenceList> lists = shard.rings().writeLists(key, terms.copies());
+        List<PreferenceList> lists = shard.rings().writeLists(key(), terms.copies());
 
         this.round = Round.of(lists, terms);
         this.copies = Math.max(replies.copies(), round.copies());
@@ -83,6 +83,7 @@ final class WriteBack extends ReplicationOperation {
 
     @Override
     protected void heard(NodeId node, ReplicaState state) {
+        tracer().heard(node, state);
         if (state == ReplicaState.OK) {
             replies.repaired(node, merged);
         }

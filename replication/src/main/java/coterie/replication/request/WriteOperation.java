@@ -67,7 +67,7 @@ final class WriteOperation extends ReplicationOperation implements UpdateListene
             QuorumTerms terms,
             boolean mayForward,
             Consumer<WriteOutcome> listener) {
-        super(coordinator.shard(), request.key(), request.timeoutNanos());
+        super(coordinator.shard(), request.key(), request.timeoutNanos(), request.trace());
         this.coordinator = coordinator;
         this.request = request;
         this.self = self;
@@ -177,8 +177,10 @@ final class WriteOperation extends ReplicationOperation implements UpdateListene
         Slot slot = primary == null ? new Slot.Own(key()) : new Slot.Hint(primary, key());
         List<Step> steps = new ArrayList<>(1 + hinted.size());
         steps.add(new Step(slot, write, this));
+        tracer().asked(self, "store");
         for (NodeId target : hinted) {
             if (!target.equals(primary)) {
+                tracer().noted(target, "hint");
                 Slot beside = new Slot.Hint(target, key());
                 steps.add(new Step(beside, new KeepWritten(request.value()), _ -> {}));
             }
@@ -317,6 +319,7 @@ final class WriteOperation extends ReplicationOperation implements UpdateListene
 
     @Override
     protected void heard(NodeId node, ReplicaState state) {
+        tracer().heard(node, state);
         NodeId primary = round.targetOf(node).place();
         round = round.with(node, state);
         if (round.deserted().contains(primary) && (answered || !fallBack(primary))) {
@@ -390,6 +393,7 @@ final class WriteOperation extends ReplicationOperation implements UpdateListene
         StoredRecord kept = record;
         if (kept != null && !hinted.contains(primary) && !primary.equals(self.node())) {
             hinted.add(primary);
+            tracer().noted(primary, "hint");
             coordinator.hintKeeping().keep(primary, key(), kept);
         }
     }

@@ -50,6 +50,11 @@ public final class Calls {
 
         void answered(NodeId from, R reply);
 
+        /** What hears of the steps that the other node has taken. */
+        default Tracer tracer() {
+            return Tracer.NONE;
+        }
+
         /** The request was not served, and changed nothing. */
         default void refused(NodeId from, Reply.Refused refused) {
             failed(from, refused.reason().state());
@@ -134,6 +139,10 @@ public final class Calls {
         Call<?> call = open.get(reply.id());
         if (call == null || !call.to().equals(from)) {
             return false;
+        }
+        if (reply instanceof Reply.Explained explained) {
+            call.asker().tracer().explained(from, explained.steps());
+            return true;
         }
         open.remove(reply.id());
         if (call.isRead() && call.replyType().isInstance(reply)) {

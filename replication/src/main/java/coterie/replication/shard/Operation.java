@@ -1,5 +1,6 @@
 package coterie.replication.shard;
 
+import coterie.replication.api.Trace;
 import coterie.replication.message.Reply;
 import coterie.replication.message.Request;
 import coterie.ring.NodeId;
@@ -22,6 +23,7 @@ public abstract class Operation {
 
     private final ShardContext shard;
     private final long deadline;
+    private final Tracer tracer;
     private final List<Long> questions = new ArrayList<>(2);
     private final List<Environment.Timer> timers = new ArrayList<>(2);
     private boolean ended;
@@ -30,7 +32,12 @@ public abstract class Operation {
     @Nullable Operation next;
 
     protected Operation(ShardContext shard, long timeoutNanos) {
+        this(shard, timeoutNanos, null);
+    }
+
+    protected Operation(ShardContext shard, long timeoutNanos, @Nullable Trace trace) {
         this.shard = shard;
+        this.tracer = Tracer.of(shard, trace);
         this.deadline = shard.environment().nanos() + timeoutNanos;
     }
 
@@ -45,6 +52,10 @@ public abstract class Operation {
 
     protected final ShardContext shard() {
         return shard;
+    }
+
+    public final Tracer tracer() {
+        return tracer;
     }
 
     protected final boolean hasEnded() {

@@ -1,6 +1,7 @@
 package coterie.replication.shard;
 
 import coterie.replication.api.Failure.ReplicaState;
+import coterie.replication.api.Trace;
 import coterie.replication.message.Reply;
 import coterie.replication.message.Request;
 import coterie.ring.Key;
@@ -20,7 +21,12 @@ public abstract class ReplicationOperation extends Operation implements Calls.As
     private final Key key;
 
     protected ReplicationOperation(ShardContext shard, Key key, long timeoutNanos) {
-        super(shard, timeoutNanos);
+        this(shard, key, timeoutNanos, null);
+    }
+
+    protected ReplicationOperation(
+            ShardContext shard, Key key, long timeoutNanos, @Nullable Trace trace) {
+        super(shard, timeoutNanos, trace);
         this.key = key;
     }
 
@@ -37,6 +43,7 @@ public abstract class ReplicationOperation extends Operation implements Calls.As
 
     /** Sends the record to a replica, or stores them here; as a hint where it stands in for one. */
     protected final void replicate(Target to, SharedRecord record) {
+        tracer().asked(to, "store");
         if (to.node().equals(shard().self())) {
             store(to.standsInFor(), record);
         } else if (!ask(to.node(), id -> replicateRequest(id, to, record), this)) {

@@ -15,6 +15,7 @@ import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
+import coterie.ring.Target;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
@@ -57,7 +58,7 @@ final class HandOver extends Operation implements Calls.Asker<RegisterReply.Sett
             StrongRequest request,
             Deque<NodeId> candidates,
             Consumer<RegisterOutcome> listener) {
-        super(shard, request.timeoutNanos());
+        super(shard, request.timeoutNanos(), request.trace());
         this.request = request;
         this.candidates = candidates;
         this.listener = listener;
@@ -94,6 +95,7 @@ final class HandOver extends Operation implements Calls.Asker<RegisterReply.Sett
             return;
         }
         holders++;
+        tracer().asked(Target.primary(node), "propose");
         states.put(node, ReplicaState.TIMEOUT);
         shard().happened(Event.WRITE_FORWARDED);
         if (request.isRepeatable()) {
@@ -168,10 +170,12 @@ final class HandOver extends Operation implements Calls.Asker<RegisterReply.Sett
                 request.key(),
                 request.action(),
                 request.fence(),
-                millis - millis / ANSWER_SHARE);
+                millis - millis / ANSWER_SHARE,
+                request.trace() != null);
     }
 
     private void lose(NodeId node, ReplicaState state) {
+        tracer().heard(node, state);
         attempt++;
         forgetQuestions();
         states.put(node, state);
@@ -186,6 +190,7 @@ final class HandOver extends Operation implements Calls.Asker<RegisterReply.Sett
     @Override
     public void answered(NodeId from, RegisterReply.Settled reply) {
         holders--;
+        tracer().heard(from, ReplicaState.OK);
         finish(reply.outcome() instanceof Failure && mayHaveBegun() ? notMet() : reply.outcome());
     }
 

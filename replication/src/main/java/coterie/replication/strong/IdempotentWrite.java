@@ -126,6 +126,7 @@ final class IdempotentWrite {
                 place,
                 new Proposal(read, outcome -> found.ended(outcome, Map.of())),
                 remainingNanos(),
+                null,
                 () -> proposers.propose(place, read, remainingNanos(), found));
     }
 }

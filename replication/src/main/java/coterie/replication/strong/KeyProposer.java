@@ -1,6 +1,7 @@
 package coterie.replication.strong;
 
 import coterie.replication.api.Failure.ReplicaState;
+import coterie.replication.api.Trace;
 import coterie.replication.message.RegisterReply;
 import coterie.replication.message.RegisterRequest;
 import coterie.replication.register.Answer;
@@ -52,6 +53,9 @@ final class KeyProposer implements Proposer.Port {
 
         /** The key's last round had too few replicas, or a later one had enough. */
         void waits(Key key, boolean isSo);
+
+        /** What follows the key's rounds now, or null. */
+        @Nullable Trace traceOf(Key key);
 
         /** All proposals are answered; the next proposer of the key may go on from this. */
         void idle(Key key, Proposer.@Nullable Chosen chosen);
@@ -118,7 +122,14 @@ final class KeyProposer implements Proposer.Port {
     public void ask(Question question) {
         shard.happened(
                 question instanceof Question.Accept ? Event.STRONG_ROUND : Event.STRONG_PREPARE);
-        Poll poll = new Poll(shard, replica, key, patienceNanos, new Answers(question));
+        Poll poll =
+                new Poll(
+                        shard,
+                        replica,
+                        key,
+                        patienceNanos,
+                        owner.traceOf(key),
+                        new Answers(question));
         states = poll.states();
         poll.ask(electorate().members(), _ -> question);
     }
@@ -131,6 +142,7 @@ final class KeyProposer implements Proposer.Port {
                         key,
                         proposal,
                         Latencies.MOST_SILENCE_NANOS,
+                        owner.traceOf(key),
                         () -> proposer.settle(proposal))
                 .start();
     }

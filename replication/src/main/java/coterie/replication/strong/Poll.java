@@ -1,6 +1,7 @@
 package coterie.replication.strong;
 
 import coterie.replication.api.Failure.ReplicaState;
+import coterie.replication.api.Trace;
 import coterie.replication.message.RegisterReply;
 import coterie.replication.message.RegisterRequest;
 import coterie.replication.message.Reply;
@@ -12,12 +13,14 @@ import coterie.replication.shard.ShardContext;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
+import coterie.ring.Target;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Asks replicas of a strong key, all in one epoch. Its listener may be called before it returns.
@@ -47,8 +50,14 @@ final class Poll extends Operation implements Calls.Asker<RegisterReply.Said> {
      * @param own this node's own replica
      * @param patienceNanos how long they are waited for
      */
-    Poll(ShardContext shard, StrongReplica own, Key key, long patienceNanos, Listener listener) {
-        super(shard, patienceNanos);
+    Poll(
+            ShardContext shard,
+            StrongReplica own,
+            Key key,
+            long patienceNanos,
+            @Nullable Trace trace,
+            Listener listener) {
+        super(shard, patienceNanos, trace);
         this.own = own;
         this.key = key;
         this.epoch = shard.epoch();
@@ -75,7 +84,7 @@ final class Poll extends Operation implements Calls.Asker<RegisterReply.Said> {
                         shard.environment().after(0, () -> done.accept(answers));
                     }
                 };
-        new Poll(shard, own, key, Proposers.BACKGROUND_NANOS, gathering)
+        new Poll(shard, own, key, Proposers.BACKGROUND_NANOS, null, gathering)
                 .ask(StrongKeySpace.electorate(shard, key).members(), _ -> question);
     }
 
@@ -93,12 +102,21 @@ final class Poll extends Operation implements Calls.Asker<RegisterReply.Said> {
         for (NodeId replica : replicas) {
             Question question = questions.apply(replica);
             states.put(replica, ReplicaState.PENDING);
+            tracer().asked(Target.primary(replica), nameOf(question));
             if (replica.equals(shard().self())) {
                 own.answer(request(0, question), this::heardOwn);
             } else if (!ask(replica, id -> request(id, question), this)) {
                 failed(replica, ReplicaState.UNREACHABLE);
             }
         }
+    }
+
+    private static String nameOf(Question question) {
+        return switch (question) {
+            case Question.Prepare _ -> "prepare";
+            case Question.Accept _ -> "accept";
+            default -> "read";
+        };
     }
 
     /** Lets the listener ask others after so long, unless the poll is over by then. */
@@ -124,6 +142,7 @@ final class Poll extends Operation implements Calls.Asker<RegisterReply.Said> {
             failed(from, ReplicaState.FAILED);
         } else if (!hasEnded()) {
             states.put(from, stateOf(reply.answer()));
+            tracer().heard(from, stateOf(reply.answer()));
             listener.said(from, reply.answer());
             endIfLast();
         }
@@ -147,6 +166,7 @@ final class Poll extends Operation implements Calls.Asker<RegisterReply.Said> {
     public void failed(NodeId to, ReplicaState state) {
         if (!hasEnded()) {
             states.put(to, state);
+            tracer().heard(to, state);
             endIfLast();
         }
     }

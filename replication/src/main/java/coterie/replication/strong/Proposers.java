@@ -2,6 +2,9 @@ package coterie.replication.strong;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import coterie.replication.api.RegisterOutcome;
+import coterie.replication.api.StrongRequest;
+import coterie.replication.api.Trace;
 import coterie.replication.register.Proposal;
 import coterie.replication.register.Proposer;
 import coterie.replication.register.RegisterCodec;
@@ -17,6 +20,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The proposers of one shard's strong keys, one for each key that has work, and their readers. */
@@ -36,6 +40,7 @@ final class Proposers implements KeyProposer.Owner {
     private final Ballots ballots;
     private final Map<Key, KeyProposer> busy = new HashMap<>();
     private final Set<Key> waiting = new HashSet<>();
+    private final Map<Key, Trace> traces = new HashMap<>();
     private volatile int waitingKeys;
 
     /** What spares a key's next round its first phase, as bytes because they take half the room. */
@@ -63,15 +68,41 @@ final class Proposers implements KeyProposer.Owner {
     }
 
     /** Answers a proposal without a round where that can be; see {@link StrongRead}. */
-    void look(Key key, Proposal proposal, long timeoutNanos, Runnable unsettled) {
+    void look(
+            Key key,
+            Proposal proposal,
+            long timeoutNanos,
+            @Nullable Trace trace,
+            Runnable unsettled) {
         new StrongRead(
                         shard,
                         replica,
                         key,
                         proposal,
                         Latencies.patienceNanos(timeoutNanos),
+                        trace,
                         unsettled)
                 .start();
+    }
+
+    /**
+     * Has the request's trace follow its key's rounds until the answer. Requests share rounds, and
+     * the first has them.
+     */
+    Consumer<RegisterOutcome> traced(StrongRequest request, Consumer<RegisterOutcome> listener) {
+        Trace trace = request.trace();
+        if (trace == null || traces.putIfAbsent(request.key(), trace) != null) {
+            return listener;
+        }
+        return outcome -> {
+            traces.remove(request.key());
+            listener.accept(outcome);
+        };
+    }
+
+    @Override
+    public @Nullable Trace traceOf(Key key) {
+        return traces.get(key);
     }
 
     private KeyProposer resumed(Key key) {

@@ -3,6 +3,7 @@ package coterie.replication.strong;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.StrongRequest;
+import coterie.replication.api.Trace;
 import coterie.replication.message.RegisterReply;
 import coterie.replication.message.RegisterRequest;
 import coterie.replication.message.Reply;
@@ -12,6 +13,7 @@ import coterie.replication.register.Wish;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ForwardedRequests;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.shard.Tracer;
 import coterie.replication.transaction.Cleanup;
 import coterie.ring.NodeId;
 import java.util.Deque;
@@ -71,6 +73,7 @@ final class StrongCoordinator {
                 request.key(),
                 proposal,
                 request.timeoutNanos(),
+                request.trace(),
                 () -> {
                     long left = Math.max(1, deadline - shard.environment().nanos());
                     read(request.within(left), looks - 1, listener);
@@ -89,13 +92,13 @@ final class StrongCoordinator {
     /** Proposes what another node was asked. A read may be answered twice, a change may not. */
     void handedOver(NodeId from, RegisterRequest.Propose request, Consumer<Reply> answer) {
         if (request.action() == null || request.action() instanceof StrongRequest.Inspect) {
-            take(request, answer);
+            take(from, request, answer);
         } else {
-            forwarded.once(from, request.id(), first -> take(request, first), answer);
+            forwarded.once(from, request.id(), first -> take(from, request, first), answer);
         }
     }
 
-    private void take(RegisterRequest.Propose request, Consumer<Reply> answer) {
+    private void take(NodeId from, RegisterRequest.Propose request, Consumer<Reply> answer) {
         if (!request.epoch().equals(shard.epoch())) {
             answer.accept(new Reply.Refused(request.id(), shard.epoch(), Reply.Reason.OTHER_EPOCH));
             return;
@@ -110,14 +113,17 @@ final class StrongCoordinator {
                                 new RegisterReply.Settled(request.id(), shard.epoch(), outcome));
         if (shard.inFlight().admit(asker)) {
             long timeoutNanos = request.timeoutMillis() * 1_000_000L;
+            Trace trace = request.isTraced() ? new Trace() : null;
             proposeHere(
                     new StrongRequest(
-                            request.key(), request.action(), request.fence(), timeoutNanos),
-                    shard.inFlight().counted(asker));
+                            request.key(), request.action(), request.fence(), timeoutNanos, trace),
+                    Tracer.sendingBack(
+                            shard, trace, from, request.id(), shard.inFlight().counted(asker)));
         }
     }
 
-    private void proposeHere(StrongRequest request, Consumer<RegisterOutcome> listener) {
+    private void proposeHere(StrongRequest request, Consumer<RegisterOutcome> asker) {
+        Consumer<RegisterOutcome> listener = proposers.traced(request, asker);
         KeyProposer.Listener telling =
                 (outcome, states) -> listener.accept(told(request, outcome, states));
         cleanup.proposed(request);

@@ -1,5 +1,6 @@
 package coterie.replication.strong;
 
+import coterie.replication.api.Trace;
 import coterie.replication.register.Answer;
 import coterie.replication.register.Electorate;
 import coterie.replication.register.Proposal;
@@ -9,6 +10,7 @@ import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Answers a proposal by reading alone. It asks the nearest majority, one of them for the value and
@@ -33,12 +35,13 @@ final class StrongRead implements Poll.Listener {
             Key key,
             Proposal proposal,
             long patienceNanos,
+            @Nullable Trace trace,
             Runnable unsettled) {
         this.shard = shard;
         this.electorate = StrongKeySpace.electorate(shard, key);
         this.reading = new Reading(electorate, proposal);
         this.unsettled = unsettled;
-        this.poll = new Poll(shard, own, key, patienceNanos, this);
+        this.poll = new Poll(shard, own, key, patienceNanos, trace, this);
     }
 
     void start() {

@@ -45,6 +45,9 @@ record Greeting(
     /** It understands an agreement on the members' disks. */
     static final long DISKS = 2;
 
+    /** Its operator keeps the way back open, so nothing new is to be agreed on yet. */
+    static final long HOLDS_UPGRADE = 4;
+
     /** The optional abilities of this build. */
     static final long FEATURES = OWN_IDS | DISKS;
 

@@ -84,7 +84,7 @@ final class Handshake {
         out.text(settings.advertised().toString());
         out.text(settings.httpAdvertised().toString());
         out.u32(settings.limits().frameBytes());
-        out.u64(Greeting.FEATURES);
+        out.u64(Greeting.FEATURES | (settings.holdsUpgrade() ? Greeting.HOLDS_UPGRADE : 0));
         FoundersMarks.of(settings.founders()).put(out);
         out.u64(settings.life());
         ClusterId own = peers.cluster();
@@ -171,6 +171,12 @@ final class Handshake {
         Peer peer = peers.get(node);
         if (peer == null) {
             return unknown(greeting);
+        }
+        if (ours != null && (greeting.features() & Greeting.FEATURES) != Greeting.FEATURES) {
+            // It would pass over what is agreed on, the tokens among it.
+            return new Refused(
+                    RefusalReason.INCOMPATIBLE_VERSION,
+                    "node " + node + " runs an older version, and the cluster's upgrade is final");
         }
         if (peer.isAnother(greeting.life())) {
             return new Refused(

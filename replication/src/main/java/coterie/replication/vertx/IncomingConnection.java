@@ -73,13 +73,22 @@ final class IncomingConnection {
                 patience,
                 RefusalReason.TIMEOUT,
                 "no handshake within " + patience.toMillis() + " ms");
-        socket.exceptionHandler(
-                failure -> LOG.debug("connection from {}", socket.remoteAddress(), failure));
+        parts.guard().listening(socket);
+        socket.exceptionHandler(this::failed);
         socket.closeHandler(_ -> {
             end();
             whenClosed.accept(this);
         });
         socket.handler(this::received);
+    }
+
+    private void failed(Throwable failure) {
+        String distrust = PeerGuard.distrust(failure);
+        if (distrust != null && state == State.SILENT) {
+            refuse(RefusalReason.UNTRUSTED, distrust);
+        } else {
+            LOG.debug("connection from {}", socket.remoteAddress(), failure);
+        }
     }
 
     /** Whether it is not known yet who is there, and why. */
@@ -174,7 +183,17 @@ final class IncomingConnection {
     }
 
     private void begin(byte[] bytes, int at, int length) throws MalformedException {
+        String objection = parts.guard().objection(socket);
+        if (objection != null) {
+            refuse(RefusalReason.UNTRUSTED, objection);
+            return;
+        }
         switch (parts.handshake().judge(bytes, at, length)) {
+            case Handshake.Accepted(Greeting said, var _)
+                    when !PeerGuard.vouchesFor(socket, said.node()) ->
+                    refuse(
+                            RefusalReason.UNTRUSTED,
+                            "the caller's certificate does not name " + said.node());
             case Handshake.Refused refused -> refuse(refused.reason(), refused.detail());
             case Handshake.Accepted accepted -> {
                 Peer peer = parts.peers().get(accepted.greeting().node());

@@ -153,7 +153,7 @@ final class OutgoingConnection {
         socket = opened;
         state = State.GREETING;
         reader = new FrameReader();
-        opened.exceptionHandler(failure -> LOG.debug("connection to {}", peer.id(), failure));
+        opened.exceptionHandler(failure -> failed(opened, failure));
         opened.closeHandler(_ -> closed(opened));
         opened.handler(chunk -> received(opened, chunk));
         Duration patience = parts.limits().handshake();
@@ -161,7 +161,21 @@ final class OutgoingConnection {
                 loop.schedule(
                         patience.toNanos(),
                         () -> lost("the handshake took longer than " + patience));
+        parts.guard().calling(opened);
         var _ = opened.write(parts.handshake().hello(loop.index()));
+    }
+
+    private void failed(NetSocketInternal which, Throwable failure) {
+        String distrust = PeerGuard.distrust(failure);
+        if (distrust != null && which.equals(socket)) {
+            distrust(distrust);
+        } else {
+            LOG.debug("connection to {}", peer.id(), failure);
+        }
+    }
+
+    private void distrust(String why) {
+        lost(why, new Handshake.RefusedByPeer(RefusalReason.UNTRUSTED, why));
     }
 
     private void received(NetSocketInternal from, Buffer chunk) {
@@ -184,7 +198,9 @@ final class OutgoingConnection {
      */
     private boolean take(NetSocketInternal from, byte[] bytes, int at, int length)
             throws MalformedException {
-        if (state == State.GREETING) {
+        if (state == State.GREETING && !PeerGuard.vouchesFor(from, peer.id())) {
+            distrust("the certificate there does not name " + peer.id());
+        } else if (state == State.GREETING) {
             switch (parts.handshake().answer(peer.id(), bytes, at, length)) {
                 case Handshake.Accepted accepted -> {
                     if (isElsewhere(accepted.greeting()) && drawsLeft > 0) {

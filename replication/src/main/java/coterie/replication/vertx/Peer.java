@@ -199,6 +199,7 @@ final class Peer {
     }
 
     private boolean isAbleTo(long feature) {
-        return greeting != null && (greeting.features() & feature) != 0;
+        return greeting != null
+                && (greeting.features() & (feature | Greeting.HOLDS_UPGRADE)) == feature;
     }
 }

@@ -24,6 +24,8 @@ import java.util.TreeMap;
  * @param life the random name of this process's life, told to peers in the handshake, so that two
  *     processes of one name are told apart; 0 where nobody needs to
  * @param limits bounds of bytes and time
+ * @param guard what peers have to prove
+ * @param holdsUpgrade whether the cluster is to use nothing yet that the version before lacks
  */
 public record PeerSettings(
         ClusterId clusterId,
@@ -34,11 +36,29 @@ public record PeerSettings(
         Map<NodeId, HostPort> peers,
         SortedMap<NodeId, HostPort> founders,
         long life,
-        Limits limits) {
+        Limits limits,
+        PeerGuard guard,
+        boolean holdsUpgrade) {
 
     public PeerSettings {
         peers = Map.copyOf(peers);
         founders = Collections.unmodifiableSortedMap(new TreeMap<>(founders));
+    }
+
+    /** The same with another guard. */
+    public PeerSettings with(PeerGuard other) {
+        return new PeerSettings(
+                clusterId,
+                self,
+                bind,
+                advertised,
+                httpAdvertised,
+                peers,
+                founders,
+                life,
+                limits,
+                other,
+                holdsUpgrade);
     }
 
     /** Of a node that cannot tell who founded the cluster. */
@@ -59,7 +79,9 @@ public record PeerSettings(
                 peers,
                 Collections.emptySortedMap(),
                 0,
-                limits);
+                limits,
+                PeerGuard.NONE,
+                false);
     }
 
     /**

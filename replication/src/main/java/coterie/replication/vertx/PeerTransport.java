@@ -114,7 +114,13 @@ public final class PeerTransport {
         peers.listen(listener);
         Handshake handshake = new Handshake(settings, peers, shards.size(), incarnations, epoch);
         TransportParts parts =
-                new TransportParts(settings.limits(), peers, handshake, counters, new RefusalLog());
+                new TransportParts(
+                        settings.limits(),
+                        peers,
+                        handshake,
+                        counters,
+                        new RefusalLog(),
+                        settings.guard());
         servers = shards.stream().map(loop -> new PeerServer(vertx, loop, parts)).toList();
         Future<Integer> port = servers.getFirst().listen(settings.bind());
         for (PeerServer server : servers.subList(1, servers.size())) {

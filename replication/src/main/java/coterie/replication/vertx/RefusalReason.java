@@ -29,7 +29,9 @@ public enum RefusalReason {
     /** The peer was given another list of founders. */
     OTHER_FOUNDERS(11),
     /** Another process runs as the peer, and was here before it. */
-    RUNS_TWICE(12);
+    RUNS_TWICE(12),
+    /** The peer lacks the cluster's secret, or a certificate of its name. */
+    UNTRUSTED(13);
 
     private final int code;
 

@@ -12,6 +12,7 @@ import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.net.NetSocket;
 import java.time.Duration;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,11 +24,13 @@ public final class StrangerCall {
 
     private final HostPort address;
     private final Duration timeout;
+    private final PeerGuard guard;
     private final NetClient client;
     private final Promise<byte[]> end = Promise.promise();
     private final FrameReader reader = new FrameReader();
 
-    private StrangerCall(Vertx vertx, HostPort address, Duration timeout) {
+    private StrangerCall(Vertx vertx, PeerGuard guard, HostPort address, Duration timeout) {
+        this.guard = guard;
         this.address = address;
         this.timeout = timeout;
         this.client =
@@ -70,7 +73,7 @@ public final class StrangerCall {
      * @throws IllegalArgumentException where the question is too long, or the time too short
      */
     public static Future<byte[]> ask(
-            Vertx vertx, HostPort address, byte[] question, Duration timeout) {
+            Vertx vertx, PeerGuard guard, HostPort address, byte[] question, Duration timeout) {
         if (question.length > Question.MAX_BYTES) {
             throw new IllegalArgumentException(
                     "a question of "
@@ -82,7 +85,7 @@ public final class StrangerCall {
         if (timeout.toMillis() < 1) {
             throw new IllegalArgumentException("a time-out of " + timeout);
         }
-        StrangerCall call = new StrangerCall(vertx, address, timeout);
+        StrangerCall call = new StrangerCall(vertx, guard, address, timeout);
         Context context = ((VertxInternal) vertx).createEventLoopContext();
         Buffer asked = Question.ask(question);
         context.runOnContext(_ -> call.begin(vertx, asked));
@@ -110,9 +113,14 @@ public final class StrangerCall {
             var _ = connected.close();
             return;
         }
-        connected.exceptionHandler(failure -> fail("broke off: " + failure.getMessage()));
+        connected.exceptionHandler(failure ->
+                fail(
+                        "broke off: "
+                                + Objects.requireNonNullElse(
+                                        PeerGuard.distrust(failure), failure.toString())));
         connected.closeHandler(_ -> fail("hung up without an answer"));
         connected.handler(this::received);
+        guard.calling(connected);
         var _ = connected.write(question);
     }
 

@@ -4,7 +4,7 @@ import java.util.function.Consumer;
 
 /**
  * Answers those who do not belong to the cluster, or do not know yet that they do, as a node that
- * wants to join. Nothing is known of who asks: no question proves anything.
+ * wants to join. Whoever asks has passed the {@link PeerGuard}, and nothing else is known of it.
  */
 @FunctionalInterface
 public interface StrangerListener {

@@ -14,4 +14,5 @@ record TransportParts(
         Peers peers,
         Handshake handshake,
         TransportCounters counters,
-        RefusalLog refusals) {}
+        RefusalLog refusals,
+        PeerGuard guard) {}

@@ -61,6 +61,7 @@ class MessageCodecTest {
                     "PingRequest",
                     "Pong",
                     "Present",
+                    "Explained",
                     "Probe",
                     "PushPull",
                     "PushPulled",

@@ -8,6 +8,7 @@ import coterie.replication.api.Failure.ReplicaReport;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumTerms;
+import coterie.replication.api.Trace;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.paxos.PaxosExamples;
 import coterie.ring.Epoch;
@@ -36,6 +37,8 @@ final class MessageExamples {
     private static final Gen<NodeId> NODES =
             Gen.texts("abc09-", 1, NodeId.MAX_LENGTH).map(NodeId::new);
 
+    private static final Trace.Step STEP =
+            new Trace.Step(new NodeId("a"), new NodeId("b"), "read", 1, 2, "ok");
     private static final Gen<String> BUCKETS = Gen.texts("aZ09._-", 1, Key.MAX_BUCKET_LENGTH);
 
     private static final Gen<byte[]> KEYS = Gen.bytes(1, 40);
@@ -154,7 +157,8 @@ final class MessageExamples {
                                     copies,
                                     required(copies, random),
                                     Gen.oneOf(List.of(Quorum.Kind.values())).from(random)),
-                            timeoutMillis);
+                            timeoutMillis,
+                            random.nextBoolean());
             default ->
                     new Request.ListKeys(
                             id,
@@ -170,7 +174,10 @@ final class MessageExamples {
     private static Reply reply(long id, Epoch epoch, SplittableGenerator random) {
         return switch (random.nextInt(12)) {
             case 6, 7 -> RepairExamples.reply(id, epoch, random);
-            case 11 -> new Reply.Present(id, epoch);
+            case 11 ->
+                    random.nextBoolean()
+                            ? new Reply.Present(id, epoch)
+                            : new Reply.Explained(id, epoch, List.of(STEP));
             case 5 -> new Reply.Delivered(id, epoch, random.nextInt(Integer.MAX_VALUE));
             case 0 ->
                     new Reply.HeldReply(

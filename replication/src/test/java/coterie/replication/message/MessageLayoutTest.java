@@ -139,7 +139,8 @@ class MessageLayoutTest {
                         -1L,
                         Tombstone.TOMBSTONE,
                         new QuorumTerms(3, new Count.Exactly(2), Quorum.Kind.STRICT),
-                        2_000),
+                        2_000,
+                        false),
                 "03" + HEAD + KEY_BYTES + "04" + "03" + "02" + "000007d0" + "00" + "ff".repeat(8));
         assertLayout(
                 new Request.Deliver(ID, EPOCH, KEY, new SharedRecord(SIBLINGS, 3), 2_000),

@@ -221,7 +221,8 @@ final class RegisterExamples {
                             KEYS.from(random),
                             action(random),
                             fence(random),
-                            timeoutMillis);
+                            timeoutMillis,
+                            random.nextBoolean());
             case 2 -> new RegisterReply.Said(id, epoch, answer(random));
             default -> new RegisterReply.Settled(id, epoch, outcome(random));
         };

@@ -97,13 +97,13 @@ class RegisterLayoutTest {
     void layOutWhatIsHandedOver() {
         Change change = new Change(new Condition.Unchanged(VERSION), CONTENT, "i");
         assertLayout(
-                new RegisterRequest.Propose(0x102, EPOCH, KEY, change, FENCE, 1_000),
+                new RegisterRequest.Propose(0x102, EPOCH, KEY, change, FENCE, 1_000, false),
                 "21"
                         + (HEAD + KEY_BYTES + "000003e8")
-                        + ("0103" + VERSION_BYTES + CONTENT_BYTES + "0169" + FENCE_BYTES));
+                        + ("0103" + VERSION_BYTES + CONTENT_BYTES + "0169" + FENCE_BYTES + "00"));
         assertLayout(
-                new RegisterRequest.Propose(0x102, EPOCH, KEY, null, null, 1_000),
-                "21" + HEAD + KEY_BYTES + "000003e8" + "00" + "00");
+                new RegisterRequest.Propose(0x102, EPOCH, KEY, null, null, 1_000, false),
+                "21" + HEAD + KEY_BYTES + "000003e8" + "00" + "00" + "00");
         assertLayout(
                 new RegisterReply.Settled(0x102, EPOCH, new StrongOutcome.Changed(VERSION)),
                 "b1" + HEAD + "02" + "01" + VERSION_BYTES);
@@ -184,8 +184,8 @@ class RegisterLayoutTest {
                         "04");
         steps.forEach((step, bytes) ->
                 assertLayout(
-                        new RegisterRequest.Propose(0x102, EPOCH, KEY, step, null, 1_000),
-                        "21" + HEAD + KEY_BYTES + "000003e8" + bytes + "00"));
+                        new RegisterRequest.Propose(0x102, EPOCH, KEY, step, null, 1_000, false),
+                        "21" + HEAD + KEY_BYTES + "000003e8" + bytes + "00" + "00"));
         State held = new State(VERSION, CONTENT, FENCE, STATE.memory(), Receipts.NONE, intent);
         assertLayout(
                 new RegisterReply.Settled(0x102, EPOCH, new RegisterOutcome.Seen(held, EPOCH)),

@@ -75,7 +75,8 @@ class LastWriteWinsTest {
                         3,
                         new Count.Exactly(w),
                         kind,
-                        TIMEOUT_NANOS);
+                        TIMEOUT_NANOS,
+                        null);
         WriteOutcome[] outcome = new WriteOutcome[1];
         cluster.process(node).node().put(request, answer -> outcome[0] = answer);
         cluster.pass(TIMEOUT_MILLIS);

@@ -103,7 +103,7 @@ final class Shorthand {
                     "Delivered" + (delivered.pauseMillis() > 0 ? ", pause" : "");
             case Reply.Forwarded forwarded -> "Forwarded " + of(forwarded.outcome());
             case Reply.Keys keys -> "Keys, " + keys.keys().size() + " of them";
-            case Reply.Present _ -> "Present";
+            case Reply.Present _, Reply.Explained _ -> message.getClass().getSimpleName();
             case Gossip gossip -> gossip.getClass().getSimpleName();
             case Consensus consensus -> consensus.message().getClass().getSimpleName();
             case RingReport report -> "RingReport of epoch " + report.epoch();

@@ -141,7 +141,9 @@ class HandshakeTest {
                 settings.peers(),
                 new TreeMap<>(Map.of(N1, new HostPort("h", 1), N2, new HostPort("h", portOfN2))),
                 0,
-                settings.limits());
+                settings.limits(),
+                PeerGuard.NONE,
+                false);
     }
 
     @Test
@@ -186,7 +188,9 @@ class HandshakeTest {
                 ofN1.peers(),
                 new TreeMap<>(Map.of(N1, ofN1.advertised(), N2, new HostPort("h", 3))),
                 0,
-                ofN1.limits());
+                ofN1.limits(),
+                PeerGuard.NONE,
+                false);
     }
 
     private static Handshake handshake(PeerSettings settings, Peers peers) {
@@ -227,7 +231,9 @@ class HandshakeTest {
                 settings.peers(),
                 settings.founders(),
                 life,
-                settings.limits());
+                settings.limits(),
+                PeerGuard.NONE,
+                false);
     }
 
     @Test

@@ -51,7 +51,7 @@ class StrangerCallTest {
     }
 
     private Future<byte[]> ask(byte[] question, Duration timeout) {
-        return StrangerCall.ask(vertx, fixture.address(N1), question, timeout);
+        return StrangerCall.ask(vertx, PeerGuard.NONE, fixture.address(N1), question, timeout);
     }
 
     private static StrangerCall.Failure failureOf(Future<byte[]> call) {

@@ -24,10 +24,12 @@ final class Drain {
     private final Host host;
     private @Nullable Generation generation;
     private Host.@Nullable Commit running;
+    private volatile long commits;
     private boolean stuck;
     private long stuckSince;
 
-    Drain(Tables tables, CommitLog log, Layers layers, Room room, Host host) {
+    Drain(Tables tables, CommitLog log, Layers layers, Room room, Host host, long commits) {
+        this.commits = commits;
         this.tables = tables;
         this.log = log;
         this.layers = layers;
@@ -123,6 +125,7 @@ final class Drain {
         generation = null;
         stuck = false;
         layers.thaw();
+        commits = ending.state().commits();
         log.release(ending.state().commits());
         return null;
     }
@@ -142,6 +145,11 @@ final class Drain {
         }
         begin(state);
         return await();
+    }
+
+    /** The number of the last group that the tables hold. From any thread. */
+    long commits() {
+        return commits;
     }
 
     /** Whether the last commit found no room. */

@@ -39,6 +39,7 @@ import coterie.storage.table.Table;
 import java.io.IOException;
 import java.util.List;
 import java.util.SortedMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -96,7 +97,7 @@ public final class Engine implements StorageEngine {
         log.begin(dots.run());
         layers = new Layers(settings.durability() == Durability.ASYNC);
         room = new Room(tables, disk.space(), settings.map().maxBytes(), host);
-        drain = new Drain(tables, log, layers, room, host);
+        drain = new Drain(tables, log, layers, room, host, opened.commits());
         groups = new GroupCommit(tables, log, layers, drain, dots, trees, host);
         applier = new Applier(tables, dots, partitioner, settings, host);
         queue = new UpdateQueue(settings.queue(), host::wakeWriter);
@@ -293,6 +294,22 @@ public final class Engine implements StorageEngine {
                 groups.ledger().hintCount(),
                 groups.ledger().hintBytes(),
                 room.isFull());
+    }
+
+    /**
+     * Has the tables take over all that is synced by now. From any thread.
+     *
+     * @return tells whether they have
+     */
+    public BooleanSupplier flush() {
+        long synced = dots.state().commits();
+        return () -> {
+            boolean isDone = drain.commits() >= synced;
+            if (!isDone) {
+                writer.wantDrain();
+            }
+            return isDone;
+        };
     }
 
     /** Whether the shard has stopped for a fault of its disk. */

@@ -3,9 +3,11 @@ package coterie.storage.lmdb;
 import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
 import coterie.storage.ShardMap;
+import coterie.storage.core.ShardCopy;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.lmdb.FolderRefusedException.Reason;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
@@ -63,6 +65,17 @@ public final class ClaimedFolder implements AutoCloseable {
         } catch (IOException | RuntimeException e) {
             lockFile.close();
             throw e;
+        }
+    }
+
+    /**
+     * Whether there is a folder that the first release has made. It need not be claimed for that.
+     */
+    public static boolean isOfFirstRelease(Path path) {
+        try {
+            return FolderLabel.read(path).release() == 1;
+        } catch (IOException _) {
+            return false;
         }
     }
 
@@ -199,9 +212,36 @@ public final class ClaimedFolder implements AutoCloseable {
                     path,
                     "belongs to the node " + known.node() + ", and this node is " + node);
         } else {
-            known.renew(path);
+            known = known.renew(path, FolderLabel.FORMAT_OF_FIRST_RELEASE);
         }
         return new DataFolder(path, known, settings, random, lockFile);
+    }
+
+    /**
+     * Makes a shard of what {@link FolderImage#write} wrote. No node starts on the folder until it
+     * has its {@link #label}.
+     *
+     * @param isAlone see {@link ShardCopy#read}
+     */
+    public void restore(int shard, InputStream rows, boolean isAlone) throws IOException {
+        NativeCode.load(path);
+        Path folder = path.resolve(DataFolder.SHARD_PREFIX + shard);
+        try (LmdbTables tables = LmdbTables.open(folder, StorageSettings.defaults(1))) {
+            ShardCopy.read(rows, tables::commit, isAlone);
+        }
+        DurableFile.syncDirectory(folder);
+    }
+
+    /** Makes a restored folder the node's. */
+    public void label(ClusterId cluster, NodeId node, int shards, int release) throws IOException {
+        new FolderLabel(
+                        cluster,
+                        node,
+                        new ShardMap(shards),
+                        new SecureRandom().nextLong(),
+                        FolderLabel.FORMAT_OF_FIRST_RELEASE,
+                        release)
+                .write(path);
     }
 
     /** Gives the folder back unopened. */

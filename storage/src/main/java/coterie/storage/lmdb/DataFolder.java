@@ -38,7 +38,7 @@ public final class DataFolder implements AutoCloseable {
     private static final long MIN_OVERLAY_BYTES = 1 << 20;
 
     private final Path path;
-    private final FolderLabel label;
+    private volatile FolderLabel label;
     private final StorageSettings settings;
     private final RandomGenerator random;
     private final FileChannel lockFile;
@@ -95,6 +95,11 @@ public final class DataFolder implements AutoCloseable {
         return label.shards();
     }
 
+    /** From now on older programs refuse the folder, since it may hold what they would drop. */
+    public void finishUpgrade() throws IOException {
+        label = label.renew(path, FolderLabel.FORMAT);
+    }
+
     /** The random id of this very folder. */
     public long folderId() {
         return label.folderId();
@@ -113,6 +118,21 @@ public final class DataFolder implements AutoCloseable {
     /** The file for where this node was found at its last start. */
     public DurableFile address() {
         return new DurableFile(path, ADDRESS_NAME);
+    }
+
+    /** The file for when this node last forgot a deletion. */
+    public DurableFile collected() {
+        return new DurableFile(path, "coterie.collected");
+    }
+
+    /** Its open shards as they are now. From any thread, one image at a time. */
+    public FolderImage image() throws IOException {
+        return FolderImage.of(path, List.copyOf(shards));
+    }
+
+    /** The release that made it, from 1. */
+    public int madeBy() {
+        return label.release();
     }
 
     /** The folder. */

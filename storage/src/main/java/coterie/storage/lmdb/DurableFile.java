@@ -76,7 +76,7 @@ public final class DurableFile {
     }
 
     /** Writes a whole file so that a crash leaves either all of it or what was there before. */
-    static void replace(Path folder, String name, ByteBuffer bytes) throws IOException {
+    public static void replace(Path folder, String name, ByteBuffer bytes) throws IOException {
         Path unfinished = folder.resolve(name + UNFINISHED);
         try (FileChannel file =
                 FileChannel.open(
@@ -94,7 +94,7 @@ public final class DurableFile {
     }
 
     /** Makes the names in a directory durable, which syncing the files themselves does not. */
-    static void syncDirectory(Path directory) throws IOException {
+    public static void syncDirectory(Path directory) throws IOException {
         try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
         }

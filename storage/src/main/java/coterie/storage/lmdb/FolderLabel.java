@@ -21,8 +21,11 @@ import org.jspecify.annotations.Nullable;
  * @param node whose data it holds
  * @param shards how many shards it has, fixed when it was made
  * @param folderId a random name of this very folder
+ * @param format of its layout
+ * @param release that made it, from 1
  */
-record FolderLabel(ClusterId cluster, NodeId node, ShardMap shards, long folderId) {
+record FolderLabel(
+        ClusterId cluster, NodeId node, ShardMap shards, long folderId, int format, int release) {
 
     static final String FILE_NAME = "coterie.folder";
 
@@ -33,7 +36,17 @@ record FolderLabel(ClusterId cluster, NodeId node, ShardMap shards, long folderI
      */
     static final int FORMAT = 3;
 
+    /** The format that a folder keeps while the first release may have to open it again. */
+    static final int FORMAT_OF_FIRST_RELEASE = 2;
+
+    private static final int RELEASE = 2;
+
     private static final String TITLE = "coterie data folder";
+
+    /** That of a folder that is made now. */
+    FolderLabel(ClusterId cluster, NodeId node, ShardMap shards, long folderId) {
+        this(cluster, node, shards, folderId, FORMAT_OF_FIRST_RELEASE, RELEASE);
+    }
 
     /**
      * Reads the label of a folder.
@@ -67,18 +80,23 @@ record FolderLabel(ClusterId cluster, NodeId node, ShardMap shards, long folderI
                     new ClusterId(valueOf(lines, "cluster")),
                     new NodeId(valueOf(lines, "node")),
                     new ShardMap(Integer.parseInt(valueOf(lines, "shards"))),
-                    Long.parseUnsignedLong(valueOf(lines, "folder"), 16));
+                    Long.parseUnsignedLong(valueOf(lines, "folder"), 16),
+                    format,
+                    lines.stream().anyMatch(line -> line.startsWith("release "))
+                            ? Integer.parseInt(valueOf(lines, "release"))
+                            : 1);
         } catch (IllegalArgumentException e) {
             throw damaged(folder, "does not make sense (" + e.getMessage() + ")", e);
         }
     }
 
-    /** Makes a folder of an older format, whose label this is, one of the newest. */
-    void renew(Path folder) throws IOException {
-        String text = Files.readString(folder.resolve(FILE_NAME), StandardCharsets.ISO_8859_1);
-        if (!text.contains("\nformat " + FORMAT + "\n")) {
-            write(folder);
+    /** Gives the folder, whose label this is, that format at least. */
+    FolderLabel renew(Path folder, int least) throws IOException {
+        if (format >= least) {
+            return this;
         }
+        write(folder, least);
+        return new FolderLabel(cluster, node, shards, folderId, least, release);
     }
 
     private static FolderRefusedException damaged(Path folder, String how, @Nullable Throwable e) {
@@ -115,7 +133,7 @@ record FolderLabel(ClusterId cluster, NodeId node, ShardMap shards, long folderI
 
     /** Writes the label so that a crash leaves either all of it or none. */
     void write(Path folder) throws IOException {
-        write(folder, FORMAT);
+        write(folder, format);
     }
 
     void write(Path folder, int format) throws IOException {
@@ -126,6 +144,7 @@ record FolderLabel(ClusterId cluster, NodeId node, ShardMap shards, long folderI
                         "cluster " + cluster,
                         "node " + node,
                         "shards " + shards.shards(),
+                        "release " + release,
                         String.format(Locale.ROOT, "folder %016x", folderId));
         String text = String.join("\n", lines) + "\n" + checksum(lines) + "\n";
         DurableFile.replace(

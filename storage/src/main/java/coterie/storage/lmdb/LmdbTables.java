@@ -36,7 +36,7 @@ final class LmdbTables implements SortedTables {
 
     private static final System.Logger LOG = System.getLogger(LmdbTables.class.getName());
 
-    private static final int VIEWS = Reader.values().length + Prefetcher.THREADS;
+    private static final int VIEWS = Reader.values().length + Prefetcher.THREADS + 1;
 
     /** All views, and room for whoever looks at the folder with LMDB's own tools. */
     private static final int MAX_READERS = VIEWS + 13;
@@ -104,11 +104,27 @@ final class LmdbTables implements SortedTables {
 
     /** For those who bring pages into memory. */
     List<LmdbView> prefetching() {
-        return views.subList(ofReaders.size(), VIEWS);
+        return views.subList(ofReaders.size(), VIEWS - 1);
+    }
+
+    /**
+     * For a {@link FolderImage}. It is the first to be waited for, so no other reader waits behind
+     * it.
+     */
+    LmdbView imaging() {
+        return views.getLast();
+    }
+
+    /** Lets so many bytes be added before the map has to grow. That costs addresses alone. */
+    synchronized void reserveMap(long bytes) {
+        long wanted = Math.min(mapMaxBytes, Long.highestOneBit(endBytes() + bytes) << 1);
+        if (wanted > mapBytes) {
+            grow(wanted);
+        }
     }
 
     @Override
-    public void commit(Consumer<Transaction> changes) throws IOException {
+    public synchronized void commit(Consumer<Transaction> changes) throws IOException {
         while (true) {
             try (Txn<ByteBuffer> transaction = env.txnWrite()) {
                 changes.accept(new Changing(transaction));

@@ -133,6 +133,11 @@ final class LmdbView implements SortedTables.View {
         return table(table).stat(transaction);
     }
 
+    /** Whether the map's growth, or the shard's end, waits for this view. */
+    boolean isInTheWay() {
+        return lock.hasQueuedThreads();
+    }
+
     /** Lets nobody in until {@link #unlock}. */
     void lock() {
         lock.lock();

@@ -122,8 +122,13 @@ final class DataFolderTest {
         try (DataFolder folder = open(CLUSTER, N1, SETTINGS)) {
             assertThat(folder.folderId()).isEqualTo(7);
         }
-        assertThat(Files.readString(path().resolve(FolderLabel.FILE_NAME))).contains("format 3");
+        assertThat(Files.readString(path().resolve(FolderLabel.FILE_NAME))).contains("format 2");
         assertThat(FolderLabel.read(path())).isEqualTo(label);
+        try (DataFolder folder = open(CLUSTER, N1, SETTINGS)) {
+            folder.finishUpgrade();
+        }
+        open(CLUSTER, N1, SETTINGS).close();
+        assertThat(FolderLabel.read(path()).format()).isEqualTo(3);
     }
 
     @Test

@@ -1,0 +1,37 @@
+package coterie.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.net.URLDecoder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keys in the order of their bytes.
+ *
+ * @param next to be given as {@code after} for the next page; null on the last one
+ */
+public record KeyPage(List<String> keys, @Nullable String next) {
+
+    static CompletableFuture<KeyPage> read(
+            Coterie client, String path, String prefix, @Nullable String after) {
+        String query =
+                "?prefix="
+                        + Request.escape(Documents.key(prefix))
+                        + (after == null ? "" : "&after=" + Request.escape(after));
+        return client.send(Request.of("GET", path + query))
+                .thenApply(response -> {
+                    JsonNode page = response.successful().json();
+                    List<String> keys = new ArrayList<>();
+                    page.path("keys")
+                            .forEach(key ->
+                                    keys.add(
+                                            URLDecoder.decode(
+                                                    key.asText().replace("+", "%2B"), UTF_8)));
+                    return new KeyPage(keys, page.path("next").textValue());
+                });
+    }
+}

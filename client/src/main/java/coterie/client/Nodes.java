@@ -1,0 +1,200 @@
+package coterie.client;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.ConnectException;
+import java.net.UnknownHostException;
+import java.net.http.HttpClient;
+import java.net.http.HttpConnectTimeoutException;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodySubscribers;
+import java.security.cert.CertificateException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLHandshakeException;
+
+/** Sends requests to the nodes in turn, and again where that can do no harm. */
+final class Nodes {
+
+    /** How long a node that did not answer is passed over. */
+    private static final Duration SHUNNED = Duration.ofSeconds(5);
+
+    /** Half of the time for which the cluster remembers a request's id. */
+    private static final Duration LONGEST_RETRY = Duration.ofMinutes(5);
+
+    /** A long body gets a millisecond more for so many bytes. */
+    private static final int BYTES_PER_MILLI = 64;
+
+    private final List<String> urls;
+    private final HttpClient http;
+    private final Duration patience;
+    private final int attempts;
+    private final AtomicInteger turn = new AtomicInteger();
+    private final Map<String, Long> silentSinceNanos = new ConcurrentHashMap<>();
+
+    Nodes(List<String> urls, HttpClient http, Duration patience, int attempts) {
+        if (urls.isEmpty()
+                || !urls.stream().allMatch(url -> url.matches("https?://[^/?#\\s]+[^?#\\s]*"))) {
+            throw new IllegalArgumentException(urls + " are not one or more of http://HOST:PORT");
+        }
+        this.urls = urls.stream().map(url -> url.replaceFirst("/$", "")).toList();
+        this.http = http;
+        this.patience = patience;
+        this.attempts = attempts;
+    }
+
+    Nodes at(String... addresses) {
+        String scheme = urls.get(0).replaceFirst("://.*", "://");
+        return new Nodes(
+                Stream.of(addresses).map(scheme::concat).toList(), http, patience, attempts);
+    }
+
+    CompletableFuture<Response> send(Request request, boolean streams, boolean wasSent) {
+        return new Call(request, streams, wasSent).attempt();
+    }
+
+    /**
+     * Done after a random pause that grows with the attempts, so that clients do not come back
+     * together.
+     */
+    static CompletableFuture<Void> pause(int attempt) {
+        long most = 25L << Math.min(attempt, 6);
+        return CompletableFuture.runAsync(
+                () -> {},
+                CompletableFuture.delayedExecutor(
+                        ThreadLocalRandom.current().nextLong(most / 2, most),
+                        TimeUnit.MILLISECONDS));
+    }
+
+    /** One request through all its attempts. */
+    private final class Call {
+
+        private final Request request;
+        private final boolean streams;
+        private final Instant lastRetry = Instant.now().plus(LONGEST_RETRY);
+        private int node = turn.getAndIncrement();
+        private int made;
+        private boolean isInDoubt;
+
+        Call(Request request, boolean streams, boolean wasSent) {
+            this.isInDoubt = wasSent;
+            this.request = request;
+            this.streams = streams;
+        }
+
+        @SuppressWarnings("FutureReturnValueIgnored") // the inner future is unwrapped at once
+        CompletableFuture<Response> attempt() {
+            made++;
+            String url = nextUrl();
+            return exchange(url)
+                    .handle((answer, failure) ->
+                            failure == null ? answered(answer) : failed(url, failure))
+                    .thenCompose(Function.identity());
+        }
+
+        private String nextUrl() {
+            for (int passed = 0; true; passed++) {
+                String url = urls.get(Math.floorMod(node++, urls.size()));
+                Long since = silentSinceNanos.get(url);
+                if (since == null
+                        || System.nanoTime() - since > SHUNNED.toNanos()
+                        || passed == urls.size()) {
+                    return url;
+                }
+            }
+        }
+
+        private CompletableFuture<HttpResponse<InputStream>> exchange(String url) {
+            byte[] body = request.body();
+            HttpRequest.Builder builder;
+            try {
+                builder = HttpRequest.newBuilder(Connections.uri(url, request.target()));
+            } catch (IOException e) {
+                return CompletableFuture.failedFuture(e);
+            }
+            // The publisher of arrays would copy all of a long body at once.
+            builder.method(
+                    request.method(),
+                    body.length == 0
+                            ? BodyPublishers.noBody()
+                            : BodyPublishers.fromPublisher(
+                                    BodyPublishers.ofInputStream(
+                                            () -> new ByteArrayInputStream(body)),
+                                    body.length));
+            request.headers().forEach(builder::header);
+            CompletableFuture<HttpResponse<InputStream>> sent =
+                    http.sendAsync(
+                            builder.build(),
+                            head ->
+                                    streams && head.statusCode() < 400
+                                            ? BodySubscribers.ofInputStream()
+                                            : BodySubscribers.mapping(
+                                                    BodySubscribers.ofByteArray(),
+                                                    ByteArrayInputStream::new));
+            // The JDK's own time-out ends with the answer's head.
+            return sent.copy()
+                    .orTimeout(
+                            patience.toMillis() + body.length / BYTES_PER_MILLI,
+                            TimeUnit.MILLISECONDS)
+                    .whenComplete((answer, failure) -> {
+                        if (failure != null) {
+                            sent.cancel(true);
+                        }
+                    });
+        }
+
+        private CompletableFuture<Response> answered(HttpResponse<InputStream> answer) {
+            Response response = new Response(answer, patience, request.isRead(), isInDoubt);
+            boolean mayPass =
+                    response.status() == 429
+                            || (response.status() >= 502 && response.status() <= 504);
+            return mayPass && mayRetry(response.problem())
+                    ? retry()
+                    : CompletableFuture.completedFuture(response);
+        }
+
+        private CompletableFuture<Response> failed(String url, Throwable failure) {
+            Throwable cause =
+                    failure instanceof CompletionException
+                            ? Objects.requireNonNullElse(failure.getCause(), failure)
+                            : failure;
+            boolean wasNotSent =
+                    cause instanceof ConnectException
+                            || cause instanceof HttpConnectTimeoutException
+                            || cause instanceof UnknownHostException
+                            || (cause instanceof SSLHandshakeException
+                                    && CoterieException.causedBy(
+                                            cause, CertificateException.class));
+            silentSinceNanos.put(url, System.nanoTime());
+            CoterieException silence =
+                    CoterieException.unreachable(
+                            url, cause, isInDoubt || !(wasNotSent || request.isRead()));
+            return mayRetry(silence) ? retry() : CompletableFuture.failedFuture(silence);
+        }
+
+        private boolean mayRetry(CoterieException failure) {
+            isInDoubt = failure.mayHaveApplied();
+            return made < attempts
+                    && (!isInDoubt || request.isRepeatable())
+                    && Instant.now().isBefore(lastRetry);
+        }
+
+        private CompletableFuture<Response> retry() {
+            return pause(made).thenCompose(paused -> attempt());
+        }
+    }
+}

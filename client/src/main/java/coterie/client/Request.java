@@ -1,0 +1,62 @@
+package coterie.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.net.URLEncoder;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A request of the HTTP API.
+ *
+ * @param target path and query, escaped
+ */
+@SuppressWarnings("ArrayRecordComponent") // compared by nobody
+public record Request(String method, String target, Map<String, String> headers, byte[] body) {
+
+    public static Request of(String method, String target) {
+        return new Request(method, target, Map.of(), new byte[0]);
+    }
+
+    /** With a header, unless its value is null. */
+    public Request with(String header, @Nullable String value) {
+        return value == null ? this : withDefaults(Map.of(header, value));
+    }
+
+    public Request withBody(String contentType, byte[] bytes) {
+        return new Request(method, target, headers, bytes).with("Content-Type", contentType);
+    }
+
+    Request withDefaults(Map<String, String> defaults) {
+        Map<String, String> all = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        all.putAll(defaults);
+        all.putAll(headers);
+        return new Request(method, target, all, body);
+    }
+
+    boolean isRead() {
+        return method.equals("GET") || method.equals("HEAD") || target.equals("/v1/snapshot");
+    }
+
+    /** Whether it takes effect once, however often it is sent. */
+    boolean isRepeatable() {
+        return isRead()
+                || target.startsWith("/v1/transactions/")
+                || (target.startsWith("/v1/strong/") && headers.containsKey("Coterie-Request-Id"));
+    }
+
+    /** A name or key as a part of a target. */
+    static String escape(String text) {
+        if (!UTF_8.newEncoder().canEncode(text)) {
+            throw new IllegalArgumentException("'" + text + "' has half a character");
+        }
+        return URLEncoder.encode(text, UTF_8).replace("+", "%20").replace(".", "%2E");
+    }
+
+    /** Without the headers, one of which may be the token. */
+    @Override
+    public String toString() {
+        return method + " " + target;
+    }
+}

@@ -1,0 +1,144 @@
+package coterie.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What is sent again, against a server that answers as it is told. */
+class RetriesTest {
+
+    private final Queue<String> script = new ConcurrentLinkedQueue<>();
+    private final List<String> ids = new CopyOnWriteArrayList<>();
+    private final HttpServer server =
+            HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    private final String url = "http://127.0.0.1:" + server.getAddress().getPort();
+
+    RetriesTest() throws IOException {
+        server.createContext("/", this::answer);
+        server.start();
+    }
+
+    @AfterEach
+    void stop() {
+        server.stop(0);
+    }
+
+    /** An answer is a status, a code and perhaps an outcome, or what becomes of the connection. */
+    private void answer(HttpExchange exchange) throws IOException {
+        exchange.getRequestBody().readAllBytes();
+        ids.add(String.valueOf(exchange.getRequestHeaders().getFirst("Coterie-Request-Id")));
+        String[] words = Objects.requireNonNullElse(script.poll(), "200 fine").split(" ", -1);
+        if (words[0].equals("stalls")) {
+            exchange.sendResponseHeaders(200, 9);
+            exchange.getResponseBody().flush();
+            return;
+        }
+        if (!words[0].equals("breaks")) {
+            String outcome = words.length > 2 ? ",\"outcome\":\"" + words[2] + "\"" : "";
+            exchange.sendResponseHeaders(Integer.parseInt(words[0]), 0);
+            exchange.getResponseBody()
+                    .write(
+                            ("{\"type\":\"urn:coterie:problem:" + words[1] + "\"" + outcome + "}")
+                                    .getBytes(UTF_8));
+        }
+        exchange.close();
+    }
+
+    private static String ending(CompletableFuture<?> request) {
+        try {
+            request.join();
+            return "done";
+        } catch (CompletionException e) {
+            return e.getCause() instanceof CoterieException failure && failure.mayHaveApplied()
+                    ? "unknown"
+                    : "refused";
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "write, 429 overloaded, 2, done",
+        "write, 503 not-ready, 2, done",
+        "write, 503 quorum-not-met not-applied, 2, done",
+        "write, 503 quorum-not-met unknown, 1, unknown",
+        "write, breaks, 1, unknown",
+        "write, 502 proxy, 1, unknown",
+        "write, 500 internal, 1, unknown",
+        "write, 403 forbidden, 1, refused",
+        "read, 503 quorum-not-met, 2, done",
+        "read, 404 proxy, 1, refused",
+        "strong, breaks, 2, done",
+        "strong, 503 quorum-not-met unknown, 2, done",
+        "strong, breaks;429 overloaded, 2, unknown",
+        "strong, breaks;412 precondition-failed, 2, refused",
+        "strong, 429 overloaded;429 overloaded, 2, refused"
+    })
+    void aRequestIsSentAgainOnlyWhereThatDoesNoHarm(
+            String kind, String answers, int sendings, String ending) {
+        script.addAll(List.of(answers.split(";", -1)));
+        Coterie client = Coterie.builder(url).attempts(2).build();
+        Bucket<String> bucket = client.bucket("b", Codec.TEXT, String::concat);
+
+        assertThat(
+                        ending(
+                                switch (kind) {
+                                    case "read" -> bucket.get("k");
+                                    case "write" -> bucket.add("k", "v");
+                                    default -> client.strongBucket("b", Codec.TEXT).put("k", "v");
+                                }))
+                .isEqualTo(ending);
+        assertThat(ids).hasSize(sendings).containsOnly(ids.get(0));
+    }
+
+    @Test
+    void aNodeThatIsDownHasDoneNothingAndIsPassedOver() throws IOException {
+        try (Socket deaf = new Socket()) {
+            deaf.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+            Bucket<String> bucket =
+                    Coterie.builder("http://127.0.0.1:" + deaf.getLocalPort(), url)
+                            .attempts(1)
+                            .build()
+                            .bucket("b", Codec.TEXT, String::concat);
+            assertThat(Stream.generate(() -> ending(bucket.add("k", "v"))).limit(3))
+                    .containsExactly("refused", "done", "done");
+        }
+    }
+
+    @Test
+    void anAnswerThatStallsIsGivenUp() {
+        script.addAll(List.of("stalls", "stalls"));
+        Coterie client = Coterie.builder(url).attempts(1).patience(Duration.ofMillis(500)).build();
+        assertThatThrownBy(client.send(Request.of("GET", "/"))::join)
+                .hasMessageContaining("no answer in time");
+        assertThatThrownBy(() -> client.open(Request.of("GET", "/")).join().body())
+                .hasMessageContaining("unreachable");
+    }
+
+    @Test
+    void aCommitThatIsCalledAgainStaysInDoubt() {
+        script.addAll(List.of("breaks", "429 overloaded"));
+        Transaction transaction = Coterie.builder(url).attempts(1).build().transaction();
+        assertThat(Stream.generate(() -> ending(transaction.commit())).limit(3))
+                .containsExactly("unknown", "unknown", "done");
+    }
+}

@@ -1,0 +1,65 @@
+package coterie.cli;
+
+import com.fasterxml.jackson.databind.node.TextNode;
+import coterie.config.Setting;
+import coterie.config.SettingSources;
+import coterie.config.Settings;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+@Command(
+        name = "config",
+        description = "Checks or prints a node's settings, without starting it.",
+        footer = "coterie config check --config node.yaml",
+        mixinStandardHelpOptions = true)
+final class ConfigCommand {
+
+    @Command(
+            name = "check",
+            description = "Lists every mistake in the settings that 'serve' would be given.",
+            footer = "coterie config check --config node.yaml",
+            mixinStandardHelpOptions = true,
+            abbreviateSynopsis = true,
+            sortOptions = false)
+    static final class Check implements Subcommand {
+
+        @Mixin private final NodeOptions node = new NodeOptions();
+
+        @Override
+        public Integer call() {
+            System.out.println(
+                    "the settings of " + node.configuration().identity().id() + " are in order");
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "print",
+            description =
+                    "Prints the settings that 'serve' would go by as YAML, each with where it comes from.",
+            footer = "coterie config print --config node.yaml",
+            mixinStandardHelpOptions = true,
+            abbreviateSynopsis = true,
+            sortOptions = false)
+    static final class Print implements Subcommand {
+
+        @Mixin private final NodeOptions node = new NodeOptions();
+
+        @Override
+        public Integer call() {
+            SettingSources sources = node.sources();
+            var _ = Settings.from(sources);
+            Table table = new Table("# setting", "# from");
+            for (Setting setting : Setting.values()) {
+                String text = sources.text(setting);
+                table.row(
+                        text == null
+                                ? "# " + setting.key() + ":"
+                                : setting.key() + ": " + TextNode.valueOf(text),
+                        text == null ? "" : "# " + sources.origin(setting));
+            }
+            table.lines().forEach(System.out::println);
+            return 0;
+        }
+    }
+}

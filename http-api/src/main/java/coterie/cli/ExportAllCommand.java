@@ -1,0 +1,101 @@
+package coterie.cli;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "export-all",
+        description = {
+            "Writes all buckets, ordinary and strong, and their properties into a folder.",
+            "Given again after a break, it goes on where it was."
+        },
+        footer = "coterie export-all dump",
+        mixinStandardHelpOptions = true)
+final class ExportAllCommand implements Subcommand {
+
+    @Mixin private final ClientOptions client = new ClientOptions();
+
+    @Parameters(paramLabel = "DIR", description = "the folder, which is made if there is none")
+    private Path folder = Path.of("");
+
+    @Override
+    public Integer call() throws IOException {
+        ApiClient api = client.client();
+        String cluster = api.cluster();
+        ClusterExport export = ClusterExport.in(Files.createDirectories(folder));
+        if (export == null) {
+            export = ClusterExport.of(cluster, api);
+            export.save(folder, 0, null, 0);
+        } else if (export.done() == export.parts().size() || !export.cluster().equals(cluster)) {
+            throw new ProblemException(
+                    "not-exported: "
+                            + folder
+                            + " holds a finished export, or one of another cluster; take another folder");
+        }
+        for (int part = export.done(); part < export.parts().size(); part++) {
+            export(api, export, part);
+            export = export.save(folder, part + 1, null, 0);
+        }
+        System.err.println("exported all to " + folder);
+        return 0;
+    }
+
+    private void export(ApiClient api, ClusterExport export, int number) throws IOException {
+        ClusterExport.Part part = export.parts().get(number);
+        try (FileOutputStream out =
+                new FileOutputStream(export.file(folder, number).toFile(), true)) {
+            FileChannel file = out.getChannel();
+            boolean resumes = file.size() >= export.bytes();
+            file.truncate(resumes ? export.bytes() : 0);
+            Consumer<List<String>> paged =
+                    keys ->
+                            unchecked(() -> {
+                                file.force(true);
+                                if (!keys.isEmpty()) {
+                                    export.save(folder, number, keys.getLast(), file.size());
+                                }
+                                System.err.println(
+                                        export.title(number) + ": " + file.size() + " bytes");
+                            });
+            // A majority of primaries, since a single one or a stand-in may lack keys.
+            ExportCommand.export(
+                    part.strong() ? api : api.with("Coterie-Quorum", "strict"),
+                    part.space(),
+                    new KeyPages(part.bucket()),
+                    readsAll(export, part) ? "all" : "quorum",
+                    new ExportCommand.Output(
+                            bytes -> unchecked(() -> out.write(bytes)),
+                            resumes ? export.after() : null,
+                            paged));
+        }
+    }
+
+    /** A bucket with a w of its own may have acknowledged what no majority holds. */
+    private static boolean readsAll(ClusterExport export, ClusterExport.Part part) {
+        JsonNode own = export.properties().get(part.bucket());
+        return own != null && !Set.of("quorum", "all").contains(own.path("w").asText());
+    }
+
+    private interface Writing {
+        void run() throws IOException;
+    }
+
+    private static void unchecked(Writing writing) {
+        try {
+            writing.run();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

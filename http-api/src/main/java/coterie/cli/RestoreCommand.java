@@ -1,0 +1,131 @@
+package coterie.cli;
+
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import coterie.http.BackupSource;
+import coterie.ring.ClusterId;
+import coterie.ring.NodeId;
+import coterie.server.BackupFile;
+import coterie.server.Restore;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+@Command(
+        name = "restore",
+        description = {
+            "Makes a node's data folder of a backup.",
+            "For one node of a running cluster, every other member is asked whether deleted values could come back."
+        },
+        footer = "coterie restore n2.zip --data n2 --url http://127.0.0.1:8101",
+        mixinStandardHelpOptions = true)
+final class RestoreCommand implements Subcommand {
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec command;
+
+    @Mixin private final ClientOptions client = new ClientOptions();
+
+    @Parameters(
+            paramLabel = "FILE",
+            arity = "1..*",
+            description =
+                    "the node's backup; with --whole-cluster those of all nodes, the same for each")
+    private List<Path> files = new ArrayList<>();
+
+    @Option(
+            names = "--data",
+            required = true,
+            paramLabel = "DIR",
+            description = "the folder to make; it must be empty")
+    private Path data = Path.of("");
+
+    @Option(
+            names = "--whole-cluster",
+            description = "all nodes are restored, and become a cluster with a new id")
+    private boolean isWhole;
+
+    @Option(
+            names = "--id",
+            paramLabel = "ID",
+            description = "with --whole-cluster: the node whose folder this is")
+    private @Nullable String id;
+
+    @Override
+    public Integer call() throws IOException {
+        if (isWhole != (id != null) || (!isWhole && files.size() > 1)) {
+            throw new ParameterException(
+                    command.commandLine(),
+                    "give one FILE, or --whole-cluster and --id with the files of all nodes");
+        }
+        try {
+            List<BackupFile> backups = new ArrayList<>();
+            for (Path file : files) {
+                backups.add(BackupFile.open(file));
+            }
+            System.out.println(
+                    id == null ? alone(backups.getFirst()) : withAll(backups, new NodeId(id)));
+            return 0;
+        } catch (FileSystemException e) {
+            throw e;
+        } catch (IOException | IllegalArgumentException e) {
+            throw new ProblemException("not-restored: " + e.getMessage());
+        }
+    }
+
+    private String alone(BackupFile backup) throws IOException {
+        String node = backup.manifest().node();
+        ApiClient any = client.client();
+        SortedMap<String, String> members = any.members();
+        members.remove(node);
+        if (members.isEmpty()) {
+            throw new IOException(node + " is the only member: give --whole-cluster");
+        }
+        Map<String, BackupSource.Horizon> horizons = new TreeMap<>();
+        for (Map.Entry<String, String> member : members.entrySet()) {
+            horizons.put(
+                    member.getKey(),
+                    new JsonMapper()
+                            .readerFor(BackupSource.Horizon.class)
+                            .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+                            .readValue(any.at(member.getValue()).document("/v1/node/horizon")));
+        }
+        for (JsonNode member : any.document("/v1/cluster").path("members")) {
+            // Only its absence keeps the others from forgetting more deletions before the folder is
+            // used.
+            if (member.path("id").asText().equals(node) && member.path("reachable").asBoolean()) {
+                throw new IOException(
+                        node
+                                + " runs, or has just done so: stop it, and wait until 'status' says "
+                                + "that it is out of reach");
+            }
+        }
+        Restore.alone(backup, horizons, data);
+        return data
+                + " is the folder of "
+                + node
+                + "; once started, it is compared with the others";
+    }
+
+    private String withAll(List<BackupFile> backups, NodeId node) throws IOException {
+        ClusterId cluster = Restore.withAll(backups, node, data);
+        Restore.warnings(backups)
+                .forEach(warning -> System.err.println("coterie: warning: " + warning));
+        return data + " is the folder of " + node + " in the new cluster " + cluster;
+    }
+}

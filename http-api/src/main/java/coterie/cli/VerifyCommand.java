@@ -1,0 +1,106 @@
+package coterie.cli;
+
+import coterie.client.Coterie;
+import coterie.verify.Canary;
+import coterie.verify.Findings;
+import java.time.Duration;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+@Command(
+        name = "verify",
+        description = {
+            "Puts a small load on a live cluster, and checks each answer against what is promised.",
+            "It ends with 1 where a promise is broken or could not be checked, and then leaves its "
+                    + "keys to be looked at."
+        },
+        footer = "coterie verify --duration 60s",
+        mixinStandardHelpOptions = true)
+final class VerifyCommand implements Subcommand {
+
+    private static final int MOST_RATE = 500;
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec command;
+
+    @Mixin private final ClientOptions client = new ClientOptions();
+
+    @Option(
+            names = "--duration",
+            paramLabel = "TIME",
+            converter = TimeOption.class,
+            description = "of the load, up to 1h (default: 60s)")
+    private Duration duration = Duration.ofSeconds(60);
+
+    @Option(
+            names = "--settle",
+            paramLabel = "TIME",
+            converter = TimeOption.class,
+            description = "how long replicas may take to agree afterwards (default: 60s)")
+    private Duration settle = Duration.ofSeconds(60);
+
+    @Option(
+            names = "--rate",
+            paramLabel = "N",
+            description =
+                    "steps a second, of one or two requests each: 1 to "
+                            + MOST_RATE
+                            + " (default: 100)")
+    private int rate = 100;
+
+    @Option(
+            names = "--bucket",
+            paramLabel = "BUCKET",
+            description = "where its keys go (default: coterie-verify)")
+    private String bucket = "coterie-verify";
+
+    @Option(names = "--no-strong", description = "leave strong keys out, as during an upgrade")
+    private boolean withoutStrong;
+
+    @Override
+    public Integer call() {
+        if (rate < 1 || rate > MOST_RATE) {
+            throw new ParameterException(
+                    command.commandLine(), "--rate '" + rate + "' is not from 1 to " + MOST_RATE);
+        }
+        ApiClient any = client.client();
+        if (!any.properties(bucket).path("conflict").asText().equals("siblings")) {
+            throw new ProblemException(
+                    "not-verified: in "
+                            + bucket
+                            + " the last write wins, so others may be lost; take another --bucket");
+        }
+        Coterie given = client.builder().patience(Duration.ofSeconds(10)).attempts(3).build();
+        String cluster = any.cluster();
+        String[] members =
+                any.members().values().stream()
+                        .filter(address -> isOf(cluster, given, address))
+                        .toArray(String[]::new);
+        System.err.println(
+                "verifying through " + (members.length == 0 ? "--url" : String.join(" ", members)));
+        Canary canary =
+                new Canary(members.length == 0 ? given : given.at(members), bucket, !withoutStrong);
+        long end = System.nanoTime() + duration.toNanos();
+        canary.load(rate, () -> System.nanoTime() - end < 0);
+        Findings findings = canary.conclude(settle);
+        findings.lines().forEach(System.out::println);
+        return findings.areGood() ? 0 : 1;
+    }
+
+    /**
+     * Behind a tunnel or a load balancer, a member's own address leads nowhere, or to another
+     * cluster.
+     */
+    private static boolean isOf(String cluster, Coterie given, String address) {
+        try {
+            return new ApiClient(given).at(address).cluster().equals(cluster);
+        } catch (UnreachableException | ProblemException _) {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,83 @@
+package coterie.config;
+
+import coterie.replication.agreed.HostPort;
+import coterie.replication.vertx.PeerGuard;
+import coterie.security.Certificates;
+import coterie.storage.lmdb.ClaimedFolder;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * All that one node is told, checked as a whole. It changes nothing, so it serves {@code config
+ * check}, too.
+ */
+public record Configuration(Identity identity, Settings settings, List<String> warnings) {
+
+    private static final String REMEDY = "give --tls.cert or --secret-file, or --insecure";
+
+    /**
+     * Reads and checks what the sources say.
+     *
+     * @throws InvalidSettingException naming every mistake
+     */
+    public static Configuration from(SettingSources sources) {
+        SettingValues values = new SettingValues(sources);
+        Settings settings = Settings.read(values);
+        Identity identity = Identity.read(values);
+        List<String> warnings = new ArrayList<>();
+        Certificates.Source tls = settings.security().tls();
+        if (identity != null && tls != null) {
+            var _ = values.file(Setting.TLS_CERT, _ -> Certificates.read(tls, identity.id()));
+        }
+        boolean isGuarded = sources.has(Setting.TLS_CERT) || sources.has(Setting.SECRET_FILE);
+        if (identity != null && !isGuarded && !settings.security().isInsecure()) {
+            checkUnguarded(values, identity, Setting.HTTP, warnings);
+            checkUnguarded(
+                    values,
+                    identity,
+                    sources.has(Setting.PEER) ? Setting.PEER : Setting.CLUSTER,
+                    warnings);
+        }
+        if (settings.security().rollout() != PeerGuard.Rollout.REQUIRE) {
+            warnings.add(
+                    "peers are let in with a weaker proof, or none, until --rollout is require");
+        }
+        sources.refuseMistakes();
+        return new Configuration(Objects.requireNonNull(identity), settings, warnings);
+    }
+
+    private static void checkUnguarded(
+            SettingValues values, Identity identity, Setting setting, List<String> warnings) {
+        HostPort address = setting == Setting.HTTP ? identity.http() : identity.peer();
+        if (!isExposed(address)) {
+            return;
+        }
+        if (ClaimedFolder.isOfFirstRelease(identity.data())) {
+            warnings.add(
+                    address
+                            + " is not on loopback, and has neither TLS nor a secret. The next "
+                            + "release will refuse that: "
+                            + REMEDY);
+        } else {
+            values.refuse(
+                    setting, "is not on loopback, so anybody could join and read all: " + REMEDY);
+        }
+    }
+
+    /**
+     * Whether other machines may reach it. A name that is unknown cannot be bound, and that is told
+     * then.
+     */
+    public static boolean isExposed(HostPort address) {
+        try {
+            return !Arrays.stream(InetAddress.getAllByName(address.host()))
+                    .allMatch(InetAddress::isLoopbackAddress);
+        } catch (UnknownHostException _) {
+            return false;
+        }
+    }
+}

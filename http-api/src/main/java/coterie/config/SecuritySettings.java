@@ -1,0 +1,89 @@
+package coterie.config;
+
+import coterie.replication.vertx.PeerGuard;
+import coterie.security.Certificates;
+import coterie.security.Pem;
+import coterie.security.Secrets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What clients and peers have to prove.
+ *
+ * @param tls null without TLS
+ * @param isInsecure whether the operator wants the node beyond loopback though nothing guards it
+ */
+public record SecuritySettings(
+        Certificates.@Nullable Source tls,
+        Secrets secrets,
+        PeerGuard.Rollout rollout,
+        Secrets rootTokens,
+        boolean localHostsOnly,
+        boolean isInsecure) {
+
+    static SecuritySettings read(SettingValues values) {
+        return new SecuritySettings(
+                tls(values),
+                Objects.requireNonNullElse(
+                        values.file(Setting.SECRET_FILE, Secrets::read), Secrets.NONE),
+                PeerGuard.Rollout.valueOf(
+                        values.word(Setting.ROLLOUT, "accept", "prefer", "require")
+                                .toUpperCase(Locale.ROOT)),
+                Objects.requireNonNullElse(
+                        values.file(Setting.ROOT_TOKEN_FILE, Secrets::read), Secrets.NONE),
+                values.isTrue(Setting.LOCAL_HOSTS),
+                values.isTrue(Setting.INSECURE));
+    }
+
+    private static Certificates.@Nullable Source tls(SettingValues values) {
+        boolean allowsOlder = values.word(Setting.TLS_MIN_VERSION, "1.3", "1.2").equals("1.2");
+        List<Setting> needed = List.of(Setting.TLS_CERT, Setting.TLS_KEY, Setting.TLS_CA);
+        if (values.sources().has(Setting.TLS_CLIENT_CA)
+                || needed.stream().anyMatch(values.sources()::has)) {
+            needed.stream()
+                    .filter(one -> !values.sources().has(one))
+                    .forEach(one ->
+                            values.refuse(
+                                    one, "is missing: TLS needs tls.cert, tls.key and tls.ca"));
+        }
+        Path cert = certificates(values, Setting.TLS_CERT);
+        Path key =
+                values.file(
+                        Setting.TLS_KEY,
+                        file -> {
+                            var _ =
+                                    cert == null
+                                            ? Files.size(file)
+                                            : Pem.keys(Pem.certificates(cert), file);
+                            return file;
+                        });
+        Path ca = certificates(values, Setting.TLS_CA);
+        Path clientCa = certificates(values, Setting.TLS_CLIENT_CA);
+        return cert == null || key == null || ca == null
+                ? null
+                : new Certificates.Source(
+                        cert,
+                        key,
+                        ca,
+                        clientCa,
+                        allowsOlder ? List.of("TLSv1.3", "TLSv1.2") : List.of("TLSv1.3"));
+    }
+
+    private static @Nullable Path certificates(SettingValues values, Setting setting) {
+        return values.file(
+                setting,
+                file -> {
+                    var _ = Pem.certificates(file);
+                    return file;
+                });
+    }
+
+    /** With what the node's URL begins. */
+    public String scheme() {
+        return tls == null ? "http" : "https";
+    }
+}

@@ -1,0 +1,103 @@
+package coterie.config;
+
+import java.io.IOException;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.function.LongPredicate;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads values by their types. A wrong one is noted and another stands in, so that the rest is
+ * checked, too.
+ */
+record SettingValues(SettingSources sources) {
+
+    /** Reads a file. */
+    interface FileReader<T> {
+        T read(Path file) throws IOException;
+    }
+
+    void refuse(Setting setting, String why) {
+        sources.note(sources.invalid(setting, why));
+    }
+
+    private String text(Setting setting) {
+        return Objects.requireNonNull(sources.text(setting));
+    }
+
+    String word(Setting setting, String... allowed) {
+        if (List.of(allowed).contains(text(setting))) {
+            return text(setting);
+        }
+        refuse(setting, "is neither " + String.join(" nor ", allowed));
+        return Objects.requireNonNull(setting.standard());
+    }
+
+    boolean isTrue(Setting setting) {
+        return word(setting, "true", "false").equals("true");
+    }
+
+    int number(Setting setting) {
+        return number(setting, _ -> true);
+    }
+
+    /** A number for which more must hold than its bounds. */
+    int number(Setting setting, LongPredicate rule) {
+        return (int) quantity(setting, text -> Integer.parseInt(text.strip()), rule);
+    }
+
+    long bytes(Setting setting) {
+        return quantity(setting, Quantities::bytes, _ -> true);
+    }
+
+    /** Empty for {@code auto}. */
+    OptionalLong bytesOrAuto(Setting setting) {
+        return text(setting).equals("auto")
+                ? OptionalLong.empty()
+                : OptionalLong.of(bytes(setting));
+    }
+
+    Duration time(Setting setting) {
+        return Duration.ofMillis(
+                quantity(setting, text -> Quantities.time(text).toMillis(), _ -> true));
+    }
+
+    private long quantity(Setting setting, ToLongFunction<String> parser, LongPredicate rule) {
+        Range range = Range.of(setting);
+        String outside = "is out of range: it must be " + range.plain();
+        try {
+            long quantity = parser.applyAsLong(text(setting));
+            if (quantity >= range.least() && quantity <= range.most() && rule.test(quantity)) {
+                return quantity;
+            }
+            refuse(setting, outside);
+        } catch (IllegalArgumentException e) {
+            refuse(
+                    setting,
+                    e instanceof NumberFormatException ? outside : String.valueOf(e.getMessage()));
+        }
+        return range.least();
+    }
+
+    /** Null where none is given. */
+    @Nullable Path path(Setting setting) {
+        return file(setting, path -> path);
+    }
+
+    /** What the setting's file holds; null where none is given, or it cannot be used. */
+    <T> @Nullable T file(Setting setting, FileReader<T> reader) {
+        try {
+            return sources.has(setting) ? reader.read(Path.of(text(setting).strip())) : null;
+        } catch (IOException e) {
+            refuse(setting, "cannot be used: " + FileProblem.reason(e));
+        } catch (InvalidPathException _) {
+            refuse(setting, "cannot be the name of a file");
+        }
+        return null;
+    }
+}

@@ -1,0 +1,113 @@
+package coterie.http;
+
+import coterie.config.ClientLimits;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.channel.Channel;
+import io.vertx.core.http.HttpConnection;
+import io.vertx.core.net.impl.ConnectionBase;
+import java.net.InetSocketAddress;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** What clients hold of the node, all together and by address. Safe from any thread. */
+final class Clients {
+
+    /**
+     * So many connections beyond the limit are told why, and asked for the node's health; further
+     * ones are just closed.
+     */
+    private static final int MOST_SURPLUS = 64;
+
+    /** What one address holds, or all. */
+    record Share(
+            Allowance connections, Allowance requests, Allowance bytesIn, Allowance bytesOut) {}
+
+    private record Account(Share share, int connections) {}
+
+    private final ClientLimits limits;
+    private final int valueBytes;
+    private final Share all;
+    private final Allowance surplus = new Allowance("connections", MOST_SURPLUS);
+    private final Map<String, Account> accounts = new ConcurrentHashMap<>();
+    private final Counter cutOff;
+
+    /**
+     * @param valueBytes for which there is room whatever the limits say
+     */
+    Clients(ClientLimits limits, int valueBytes, MeterRegistry registry) {
+        this.limits = limits;
+        this.valueBytes = valueBytes;
+        this.all =
+                new Share(
+                        new Allowance("connections", limits.connections()),
+                        new Allowance("requests", limits.requests()),
+                        new Allowance(
+                                "bytes of request bodies", Math.max(valueBytes, limits.bytes())),
+                        new Allowance("bytes of answers", limits.bytes()));
+        Gauge.builder("coterie.http.connections", all.connections(), Allowance::used)
+                .description("Connections of clients")
+                .register(registry);
+        Gauge.builder(
+                        "coterie.http.held.bytes",
+                        all,
+                        held -> held.bytesIn().used() + held.bytesOut().used())
+                .description("Bytes of requests and answers in flight")
+                .register(registry);
+        this.cutOff =
+                Counter.builder("coterie.http.cut.off")
+                        .description("Connections closed since they were too many, or too slow")
+                        .register(registry);
+    }
+
+    /** Counts a new connection until it is closed. */
+    void opened(HttpConnection connection) {
+        Channel channel = ((ConnectionBase) connection).channel();
+        String address =
+                channel.remoteAddress() instanceof InetSocketAddress remote
+                        ? remote.getAddress().getHostAddress()
+                        : "";
+        Share share =
+                accounts.compute(
+                                address,
+                                (_, known) ->
+                                        known == null
+                                                ? new Account(part(), 1)
+                                                : new Account(
+                                                        known.share(), known.connections() + 1))
+                        .share();
+        Problem refusal = share.connections().tryTake(1);
+        ClientConnection client =
+                new ClientConnection(channel, address, share, limits.slowTimeout(), cutOff);
+        client.attach();
+        if (refusal != null) {
+            client.condemn(refusal);
+        }
+        var _ =
+                channel.closeFuture()
+                        .addListener(_ ->
+                                accounts.computeIfPresent(
+                                        address,
+                                        (_, known) ->
+                                                known.connections() == 1
+                                                        ? null
+                                                        : new Account(
+                                                                share, known.connections() - 1)));
+        if (refusal == null || surplus.tryTake(1) == null) {
+            Allowance taken = refusal == null ? share.connections() : surplus;
+            var _ = channel.closeFuture().addListener(_ -> taken.giveBack(1));
+        } else {
+            client.cutOff();
+        }
+    }
+
+    private Share part() {
+        int percent = limits.clientPercent();
+        return new Share(
+                all.connections().part(percent, 1),
+                all.requests().part(percent, 1),
+                all.bytesIn().part(percent, valueBytes),
+                all.bytesOut().part(percent, 1));
+    }
+}

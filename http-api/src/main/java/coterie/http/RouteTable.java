@@ -1,0 +1,212 @@
+package coterie.http;
+
+import static coterie.http.ApiOperation.ADMIN;
+import static coterie.http.ApiOperation.BUCKET_GET;
+import static coterie.http.ApiOperation.BUCKET_PUT;
+import static coterie.http.ApiOperation.LIST;
+import static coterie.http.ApiOperation.LOCK;
+import static coterie.http.ApiOperation.OTHER;
+import static coterie.http.ApiOperation.SNAPSHOT;
+import static coterie.http.ApiOperation.STATUS;
+import static coterie.http.ApiOperation.STRONG_DELETE;
+import static coterie.http.ApiOperation.STRONG_GET;
+import static coterie.http.ApiOperation.STRONG_PUT;
+import static coterie.http.ApiOperation.TRANSACTION;
+import static coterie.http.Routes.Served.on;
+import static coterie.http.Routes.Served.reads;
+import static io.vertx.core.http.HttpMethod.DELETE;
+import static io.vertx.core.http.HttpMethod.GET;
+import static io.vertx.core.http.HttpMethod.HEAD;
+import static io.vertx.core.http.HttpMethod.PATCH;
+import static io.vertx.core.http.HttpMethod.POST;
+import static io.vertx.core.http.HttpMethod.PUT;
+
+import coterie.replication.api.StrongRequest;
+import coterie.replication.lock.GivenTokens;
+import io.vertx.core.Vertx;
+import io.vertx.ext.web.Router;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * All paths, with what answers each and what its caller needs. They are tried in this order, values
+ * first.
+ */
+final class RouteTable {
+
+    private final Vertx vertx;
+    private final HttpApi.Parts parts;
+    private final RequestMeter meter;
+    private final Routes routes;
+    private final AdmissionControl admission;
+    private final ListRoute list;
+    private final Proposals proposals;
+
+    RouteTable(Vertx vertx, HttpApi.Parts parts, RequestMeter meter, Routes routes) {
+        this.vertx = vertx;
+        this.parts = parts;
+        this.meter = meter;
+        this.routes = routes;
+        this.admission = new AdmissionControl(meter);
+        this.list = new ListRoute(parts.store(), parts.cluster(), parts.limits().listingKeys());
+        this.proposals = new Proposals(parts.cluster(), parts.changes());
+    }
+
+    Router router() {
+        values();
+        strongKeys();
+        cluster();
+        node();
+        return routes.router();
+    }
+
+    private void values() {
+        KeyRoutes keys =
+                new KeyRoutes(
+                        parts.store(),
+                        parts.cluster(),
+                        meter,
+                        admission,
+                        new ContentReader(parts.maxValueBytes()));
+        routes.at(
+                "/v1/kv/{bucket}/{key}",
+                reads(ApiOperation.GET, whileOpen(keys::get)),
+                on(PUT, ApiOperation.PUT, whileOpen(keys::put)),
+                on(DELETE, ApiOperation.DELETE, whileOpen(keys::delete)));
+        routes.at("/v1/kv/{bucket}", reads(LIST, whileOpen(list::list)));
+    }
+
+    private void strongKeys() {
+        int valueBytes = Math.min(parts.maxValueBytes(), StrongRequest.MAX_VALUE_BYTES);
+        StrongAdmission fenced = new StrongAdmission(admission, new GivenTokens(parts.strong()));
+        StrongRoutes strong =
+                new StrongRoutes(
+                        parts.strong(), list, meter, fenced, new ContentReader(valueBytes));
+        routes.at(
+                "/v1/strong/{bucket}/{key}",
+                reads(STRONG_GET, whileOpen(strong::get)),
+                on(PUT, STRONG_PUT, whileOpen(strong::put)),
+                on(DELETE, STRONG_DELETE, whileOpen(strong::delete)));
+        routes.at("/v1/strong/{bucket}", reads(LIST, whileOpen(strong::list)));
+
+        TransactionRoutes several =
+                new TransactionRoutes(parts.strong(), meter, fenced, valueBytes);
+        routes.at("/v1/transactions/{id}", on(PUT, TRANSACTION, whileOpen(several::transact)));
+        routes.at("/v1/snapshot", on(POST, SNAPSHOT, whileOpen(several::snapshot)));
+
+        LockRoutes locks =
+                new LockRoutes(new LockLoop(vertx, parts.strong()), meter, admission, parts.gate());
+        routes.at(
+                "/v1/locks/{id}",
+                on(POST, LOCK, whileOpen(locks::take)),
+                on(PUT, LOCK, whileOpen(locks::renew)),
+                on(DELETE, LOCK, whileOpen(locks::release)));
+    }
+
+    private void cluster() {
+        BucketRoutes buckets = new BucketRoutes(parts.cluster(), proposals);
+        routes.at(
+                "/v1/buckets/{bucket}",
+                reads(BUCKET_GET, buckets::get),
+                on(PUT, BUCKET_PUT, whileOpen(buckets::put)));
+
+        ChangeProgress progress = new ChangeProgress(parts.cluster(), System::nanoTime);
+        progress.show(parts.registry());
+        ClusterRoutes cluster =
+                new ClusterRoutes(
+                        parts.cluster(),
+                        parts.changes(),
+                        parts.clusterId(),
+                        parts.addresses(),
+                        progress);
+        routes.at("/v1/cluster", reads(STATUS, bare(cluster::cluster)));
+        routes.at("/v1/cluster/ring", reads(STATUS, bare(cluster::ring)));
+        routes.at("/v1/cluster/preference-list", reads(STATUS, cluster::preferenceList));
+
+        MemberRoutes members = new MemberRoutes(parts.cluster(), proposals, parts.status());
+        routes.at("/v1/cluster/members/{id}", on(PATCH, ADMIN, whileOpen(members::patch)));
+        routes.at("/v1/cluster/members/{id}/leave", on(POST, ADMIN, whileOpen(members::leave)));
+        routes.at("/v1/cluster/members/{id}/remove", on(POST, ADMIN, whileOpen(members::remove)));
+        routes.at("/v1/cluster/members/{id}/replace", on(POST, ADMIN, whileOpen(members::replace)));
+        routes.at("/v1/cluster/cancel", on(POST, ADMIN, whileOpen(members::cancel)));
+        routes.at("/v1/cluster/accept-loss", on(POST, ADMIN, whileOpen(members::acceptLoss)));
+
+        TokenRoutes tokens = new TokenRoutes(parts.cluster(), proposals);
+        routes.at("/v1/tokens", on(GET, ADMIN, bare(tokens::list)));
+        routes.at(
+                "/v1/tokens/{id}",
+                on(PUT, ADMIN, whileOpen(tokens::create)),
+                on(DELETE, ADMIN, whileOpen(tokens::revoke)));
+    }
+
+    private void node() {
+        RepairRoutes repair = new RepairRoutes(parts.cluster(), parts.repair(), parts.registry());
+        repair.show(parts.registry());
+        routes.at(
+                "/v1/anti-entropy",
+                reads(STATUS, bare(repair::antiEntropy)),
+                on(POST, ADMIN, bare(repair::startRound)));
+        routes.at("/v1/hints", reads(STATUS, bare(repair::hints)));
+
+        BackupRoutes backups = new BackupRoutes(parts.backups(), parts.registry());
+        routes.at("/v1/node/backup", on(GET, ADMIN, whileOpen(bare(backups::backup))));
+        routes.at("/v1/node/buckets", on(GET, ADMIN, whileOpen(bare(backups::buckets))));
+        routes.at("/v1/node/horizon", on(GET, STATUS, whileOpen(bare(backups::horizon))));
+
+        NodeRoutes node =
+                new NodeRoutes(
+                        parts.cluster().self(),
+                        parts.status(),
+                        repair,
+                        new StrongGauges(parts.cluster(), parts.strong()),
+                        parts.gate(),
+                        meter,
+                        parts.registry());
+        routes.at("/v1/node", reads(STATUS, bare(node::node)));
+        routes.at("/metrics", reads(STATUS, bare(node::metrics)));
+        routes.at("/health/live", reads(OTHER, bare(node::live)));
+        routes.at("/health/ready", reads(OTHER, bare(node::ready)));
+
+        byte[] openApi = openApi();
+        routes.at(
+                "/openapi.json",
+                reads(OTHER, bare(exchange -> exchange.end(200, Exchange.JSON_TYPE, openApi))));
+        routes.at("/", Routes.Served.later(GET, HEAD));
+    }
+
+    private Routes.Endpoint whileOpen(Routes.Endpoint endpoint) {
+        Gate gate = parts.gate();
+        return (exchange, target) -> {
+            String closed = gate.closedBecause();
+            if (closed == null) {
+                endpoint.serve(exchange, target);
+                return;
+            }
+            if (gate.isDraining()) {
+                exchange.framing().announceEnd();
+            }
+            exchange.problem(Problem.notReady(closed));
+        };
+    }
+
+    /** An endpoint that knows no query parameters. */
+    private static Routes.Endpoint bare(Consumer<Exchange> endpoint) {
+        return (exchange, target) -> {
+            target.parameters(Set.of());
+            endpoint.accept(exchange);
+        };
+    }
+
+    private static byte[] openApi() {
+        try (InputStream in = RouteTable.class.getResourceAsStream("openapi.json")) {
+            return Objects.requireNonNull(in, "openapi.json is missing from the build")
+                    .readAllBytes();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

@@ -1,0 +1,67 @@
+package coterie.security;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.util.List;
+
+/** The lines of a file that are never printed. */
+public record Secrets(List<String> lines) {
+
+    public static final Secrets NONE = new Secrets(List.of());
+
+    /** Whoever listens to a handshake can try secrets at leisure, so short ones are refused. */
+    public static final int LEAST_LENGTH = 24;
+
+    private static final int MOST_BYTES = 4_096;
+
+    /** Blank lines, blanks around a line and a byte order mark are left out. */
+    public static Secrets read(Path file) throws IOException {
+        try (InputStream in = Files.newInputStream(file)) {
+            byte[] bytes = in.readNBytes(MOST_BYTES + 1);
+            List<String> lines =
+                    new String(bytes, UTF_8)
+                            .replace("\uFEFF", "")
+                            .lines()
+                            .map(String::strip)
+                            .filter(line -> !line.isEmpty())
+                            .toList();
+            if (bytes.length > MOST_BYTES
+                    || lines.isEmpty()
+                    || !lines.stream()
+                            .allMatch(line -> line.matches("[!-~]{" + LEAST_LENGTH + ",}"))) {
+                throw new IOException(
+                        "it must hold lines of "
+                                + LEAST_LENGTH
+                                + " or more ASCII characters without blanks, "
+                                + MOST_BYTES
+                                + " bytes at most");
+            }
+            return new Secrets(lines);
+        }
+    }
+
+    /**
+     * Whether the text is one of them; the time that this takes tells nothing of how near it is.
+     */
+    public boolean include(String text) {
+        boolean isOne = false;
+        for (String line : lines) {
+            isOne |= MessageDigest.isEqual(text.getBytes(UTF_8), line.getBytes(UTF_8));
+        }
+        return isOne;
+    }
+
+    public boolean isEmpty() {
+        return lines.isEmpty();
+    }
+
+    @Override
+    public String toString() {
+        return lines.size() + " secrets";
+    }
+}

@@ -1,0 +1,165 @@
+package coterie.server;
+
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import coterie.config.FileProblem;
+import coterie.consensus.Snapshot;
+import coterie.replication.agreed.AgreedCodec;
+import coterie.replication.agreed.AgreedState;
+import coterie.replication.paxos.PaxosLog;
+import coterie.ring.ClusterId;
+import coterie.storage.codec.MalformedException;
+import coterie.storage.lmdb.FolderImage;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.TreeMap;
+import java.util.zip.CRC32;
+import java.util.zip.CheckedInputStream;
+import java.util.zip.Deflater;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
+import java.util.zip.ZipOutputStream;
+
+/**
+ * A node's backup: a ZIP file with a manifest, what the cluster had agreed on, and the rows of each
+ * shard.
+ */
+public record BackupFile(Path path, Manifest manifest, Snapshot agreement, AgreedState agreed) {
+
+    static final int FORMAT = 1;
+
+    private static final String MANIFEST = "manifest.json";
+    private static final String AGREEMENT = "agreement";
+    private static final String SHARD = "shard-";
+    private static final JsonMapper JSON =
+            JsonMapper.builder()
+                    .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+                    .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
+                    .build();
+
+    /**
+     * What a backup says of itself.
+     *
+     * @param founded the id of the cluster's founding
+     * @param release that made the node's folder
+     * @param ring see {@link BackupSource.Horizon}
+     * @param verifiedAtMillis the node held all that other replicas had stored by then; 0 where
+     *     that is not known
+     */
+    public record Manifest(
+            int format,
+            String founded,
+            String node,
+            int shards,
+            int release,
+            String ring,
+            long takenAtMillis,
+            long verifiedAtMillis) {}
+
+    /** Takes a shard's rows. */
+    interface Rows {
+        void read(InputStream in) throws IOException;
+    }
+
+    static void write(Manifest manifest, Snapshot agreement, FolderImage image, OutputStream out)
+            throws IOException {
+        // It is closed only when it is whole: the end of a ZIP file says that nothing is missing.
+        ZipOutputStream zip = new ZipOutputStream(out);
+        zip.setLevel(Deflater.BEST_SPEED);
+        zip.putNextEntry(new ZipEntry(MANIFEST));
+        zip.write(JSON.writeValueAsBytes(manifest));
+        zip.putNextEntry(new ZipEntry(AGREEMENT));
+        zip.write(AgreementFile.encode(withoutVotes(agreement)));
+        for (int shard = 0; shard < image.shards(); shard++) {
+            zip.putNextEntry(new ZipEntry(SHARD + shard));
+            image.write(shard, zip);
+        }
+        zip.close();
+    }
+
+    /**
+     * A node that comes from a backup has forgotten how it voted, so it votes under a new
+     * incarnation.
+     */
+    static AgreementFile.Content withoutVotes(Snapshot agreement) {
+        return new AgreementFile.Content(
+                new TreeMap<>(), PaxosLog.begin(agreement, new SecureRandom()));
+    }
+
+    /** Reads all but the rows. */
+    public static BackupFile open(Path path) throws IOException {
+        try {
+            byte[] json = bytes(path, MANIFEST);
+            int format = JSON.readTree(json).path("format").asInt();
+            if (format != FORMAT) {
+                throw new IOException(
+                        "it has format " + format + ", and this program knows " + FORMAT);
+            }
+            Snapshot agreement = AgreementFile.decode(bytes(path, AGREEMENT)).state().snapshot();
+            return new BackupFile(
+                    path,
+                    JSON.readValue(json, Manifest.class),
+                    agreement,
+                    AgreedCodec.decodeState(agreement.state().toArray()));
+        } catch (IOException | MalformedException e) {
+            throw unusable(path, e);
+        }
+    }
+
+    /** Reads all rows, and fails where they are not as they were written. */
+    public void check() throws IOException {
+        try {
+            for (int shard = 0; shard < manifest.shards(); shard++) {
+                readShard(shard, _ -> {});
+            }
+        } catch (IOException e) {
+            throw unusable(path, e);
+        }
+    }
+
+    private static IOException unusable(Path path, Exception e) {
+        return new IOException(
+                path
+                        + " is no whole backup: "
+                        + (e instanceof IOException failure
+                                ? FileProblem.reason(failure)
+                                : e.getMessage()),
+                e);
+    }
+
+    /** A backup that was taken during an upgrade is from before its cluster had an id. */
+    boolean mayBeOf(String cluster) {
+        ClusterId own = agreed.id();
+        return own == null || own.value().equals(cluster);
+    }
+
+    void readShard(int shard, Rows rows) throws IOException {
+        read(path, SHARD + shard, rows);
+    }
+
+    private static byte[] bytes(Path path, String name) throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        read(path, name, in -> in.transferTo(bytes));
+        return bytes.toByteArray();
+    }
+
+    /** The JDK does not look at an entry's checksum by itself. */
+    private static void read(Path path, String name, Rows rows) throws IOException {
+        try (ZipFile zip = new ZipFile(path.toFile())) {
+            ZipEntry entry = zip.getEntry(name);
+            if (entry == null) {
+                throw new IOException("it lacks " + name);
+            }
+            CheckedInputStream in = new CheckedInputStream(zip.getInputStream(entry), new CRC32());
+            rows.read(in);
+            in.transferTo(OutputStream.nullOutputStream());
+            if (in.getChecksum().getValue() != entry.getCrc()) {
+                throw new IOException(name + " does not pass its checksum");
+            }
+        }
+    }
+}

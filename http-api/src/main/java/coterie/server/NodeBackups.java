@@ -1,0 +1,106 @@
+package coterie.server;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import coterie.consensus.Snapshot;
+import coterie.http.BackupSource;
+import coterie.http.Gate;
+import coterie.http.RepairStatus;
+import coterie.replication.agreed.AgreedState;
+import coterie.replication.cluster.ClusterView;
+import coterie.ring.ClusterId;
+import coterie.ring.Key;
+import coterie.ring.Ring;
+import coterie.ring.Target;
+import coterie.storage.StoredRecord;
+import coterie.storage.lmdb.FolderImage;
+import java.io.IOException;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/** Takes a running node's backups. */
+record NodeBackups(
+        ClusterId founded,
+        ClusterView cluster,
+        Storage storage,
+        AgreementParts agreement,
+        RepairStatus repair,
+        CollectionMark mark,
+        Gate gate)
+        implements BackupSource {
+
+    @Override
+    public void backUp(Target target) throws IOException {
+        // All that the manifest claims is looked up before the image, which can only hold more.
+        long nowMillis = System.currentTimeMillis();
+        RepairStatus.Comparisons compared = await(repair::comparisons);
+        String ring = ringOf(cluster.agreed());
+        Snapshot agreed = await(agreement::present);
+        try (FolderImage image = storage.image()) {
+            if (ring.isEmpty() || !ring.equals(ringOf(cluster.agreed()))) {
+                throw new IOException(
+                        "the ring is changing, so the backups of its members would not fit together");
+            }
+            long verifiedMillis =
+                    compared.neverVerified() > 0 ? 0 : compared.oldestVerifiedAtMillis();
+            BackupFile.Manifest manifest =
+                    new BackupFile.Manifest(
+                            BackupFile.FORMAT,
+                            founded.value(),
+                            cluster.self().value(),
+                            image.shards(),
+                            storage.madeBy(),
+                            ring,
+                            nowMillis,
+                            verifiedMillis);
+            BackupFile.write(
+                    manifest,
+                    agreed,
+                    image,
+                    target.open(() -> !gate.isOpen() || image.isInTheWay()));
+        }
+    }
+
+    private static <T> T await(Consumer<Consumer<T>> question) {
+        CompletableFuture<T> answer = new CompletableFuture<>();
+        question.accept(answer::complete);
+        return answer.orTimeout(Steps.PATIENCE.toMillis(), TimeUnit.MILLISECONDS).join();
+    }
+
+    @Override
+    public Buckets buckets() throws IOException {
+        try (FolderImage image = storage.image()) {
+            SortedSet<String> strong = image.buckets(true);
+            strong.removeIf(bucket -> !Key.isBucket(bucket));
+            return new Buckets(
+                    image.buckets(false),
+                    strong,
+                    new TreeSet<>(cluster.agreed().buckets().keySet()));
+        }
+    }
+
+    @Override
+    public Horizon horizon() {
+        return mark.horizon(cluster.agreed(), ringOf(cluster.agreed()));
+    }
+
+    /** The epoch would not do: it goes on whenever a disk is replaced, too. */
+    private String ringOf(AgreedState agreed) {
+        if (agreed.membership().undertaking() != null
+                || agreed.membership().dropping().containsKey(cluster.self())) {
+            return "";
+        }
+        Ring ring = agreed.membership().ring();
+        StringBuilder all = new StringBuilder().append(founded);
+        int copies = Math.min(ring.claimingMembers(), StoredRecord.MAX_COPIES);
+        ring.partitioner()
+                .all()
+                .forEach(partition ->
+                        all.append(ring.preferenceList(partition, copies).primaries()));
+        return UUID.nameUUIDFromBytes(all.toString().getBytes(UTF_8)).toString();
+    }
+}

@@ -1,0 +1,98 @@
+package coterie.server;
+
+import coterie.config.Configuration;
+import coterie.config.FileProblem;
+import coterie.config.Identity;
+import coterie.config.SecuritySettings;
+import coterie.replication.agreed.AgreedState;
+import coterie.replication.vertx.PeerGuard;
+import coterie.security.CertificateRenewal;
+import coterie.security.Certificates;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.net.ServerSSLOptions;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A node's certificates and secrets, as its two ports use them. */
+final class NodeSecurity {
+
+    private static final Logger LOG = LoggerFactory.getLogger(NodeSecurity.class);
+
+    private final @Nullable CertificateRenewal certificates;
+    private final PeerGuard guard;
+    private final boolean needsTokens;
+
+    NodeSecurity(Identity identity, SecuritySettings settings) throws StartException {
+        Certificates.Source source = settings.tls();
+        try {
+            this.certificates =
+                    source == null ? null : new CertificateRenewal(source, identity.id());
+        } catch (IOException e) {
+            throw new StartException(
+                    "the certificate of "
+                            + identity.id()
+                            + " cannot be used: "
+                            + FileProblem.reason(e),
+                    e);
+        }
+        this.guard =
+                new PeerGuard(
+                        certificates == null ? null : certificates::forPeers,
+                        settings.secrets().lines(),
+                        settings.rollout());
+        this.needsTokens =
+                Configuration.isExposed(identity.http()) && settings.rootTokens().isEmpty();
+    }
+
+    PeerGuard guard() {
+        return guard;
+    }
+
+    @Nullable ServerSSLOptions forClients() {
+        return certificates == null ? null : certificates.present().forClients();
+    }
+
+    void show(MeterRegistry registry) {
+        Gauge.builder(
+                        "coterie.certificate.expiry.timestamp.seconds",
+                        () ->
+                                certificates == null
+                                        ? 0
+                                        : certificates
+                                                .present()
+                                                .own()
+                                                .getNotAfter()
+                                                .toInstant()
+                                                .getEpochSecond())
+                .description("When the node's certificate ends; 0 without TLS")
+                .register(registry);
+    }
+
+    /** From now on renewed certificates are taken up, until Vert.x is closed. */
+    void start(Vertx vertx, HttpSide http, AgreedState agreed) {
+        if (needsTokens && agreed.credentials().isEmpty()) {
+            LOG.warn(
+                    "whoever reaches the clients' port may do everything, until 'coterie token create' makes a token");
+        }
+        CertificateRenewal renewal = certificates;
+        if (renewal != null) {
+            vertx.setPeriodic(
+                    CertificateRenewal.INTERVAL.toMillis(),
+                    _ ->
+                            vertx.executeBlocking(renewal::renew)
+                                    .compose(isRenewed ->
+                                            isRenewed
+                                                    ? http.renew(renewal.present().forClients())
+                                                    : Future.<Void>succeededFuture())
+                                    .onFailure(failure ->
+                                            LOG.warn(
+                                                    "clients are still shown the certificate before",
+                                                    failure)));
+        }
+    }
+}

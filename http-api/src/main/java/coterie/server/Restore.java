@@ -1,0 +1,233 @@
+package coterie.server;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import coterie.consensus.Snapshot;
+import coterie.http.BackupSource;
+import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.Command;
+import coterie.replication.cluster.Founding;
+import coterie.ring.ClusterId;
+import coterie.ring.Epoch;
+import coterie.ring.NodeId;
+import coterie.storage.lmdb.ClaimedFolder;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Makes a data folder of a backup. Each failure is an {@link IOException} that tells an operator
+ * what to do.
+ */
+public final class Restore {
+
+    /**
+     * Far above any epoch to which the cluster may have come, so that all its promises are void.
+     */
+    private static final long EPOCHS_SKIPPED = 1_000_000;
+
+    private static final int VOTERS = 3;
+    private static final String INSTEAD =
+            "; start the node on an empty folder with --join, or restore with --whole-cluster";
+
+    private static final Comparator<BackupFile> BY_AGREEMENT =
+            Comparator.comparing((BackupFile one) -> one.agreed().membership().epoch())
+                    .thenComparing(one -> one.agreement().slot());
+
+    private Restore() {}
+
+    /**
+     * For a node that comes back into its running cluster.
+     *
+     * @param others what each other member says now
+     */
+    public static void alone(
+            BackupFile backup, Map<String, BackupSource.Horizon> others, Path folder)
+            throws IOException {
+        BackupFile.Manifest manifest = backup.manifest();
+        for (Map.Entry<String, BackupSource.Horizon> other : others.entrySet()) {
+            BackupSource.Horizon horizon = other.getValue();
+            if (!backup.mayBeOf(horizon.cluster()) || !horizon.ring().equals(manifest.ring())) {
+                throw new IOException(
+                        "the backup is of another cluster, or the ring has changed since"
+                                + INSTEAD);
+            }
+            if (horizon.hasTokens() && backup.agreed().credentials().isEmpty()) {
+                throw new IOException(
+                        "the backup is from before the first token, and its node could be open to all"
+                                + INSTEAD);
+            }
+            if (mayBringBack(manifest, horizon)) {
+                throw new IOException(
+                        "the backup of "
+                                + Instant.ofEpochMilli(manifest.takenAtMillis())
+                                + " may lack deletions that "
+                                + other.getKey()
+                                + " has forgotten by "
+                                + Instant.ofEpochMilli(horizon.collectedAtMillis())
+                                + ", and their values would come back"
+                                + INSTEAD);
+            }
+        }
+        write(
+                backup,
+                new ClusterId(manifest.founded()),
+                new NodeId(manifest.node()),
+                backup.agreement(),
+                true,
+                folder);
+    }
+
+    /**
+     * The node took part in each collection before its backup, and held each tombstone stored
+     * before it was last verified.
+     */
+    static boolean mayBringBack(BackupFile.Manifest backup, BackupSource.Horizon horizon) {
+        return horizon.collectedAtMillis() >= backup.takenAtMillis()
+                && horizon.collectedUpToMillis() >= backup.verifiedAtMillis();
+    }
+
+    /**
+     * For one node of a cluster that begins anew from these backups. Its log and its id follow from
+     * them alone, so all nodes that are given the same find together, and none mixes with a node
+     * that was not restored.
+     *
+     * @param node that starts without data if none of the backups is its own
+     * @return the new cluster's id
+     */
+    public static ClusterId withAll(List<BackupFile> backups, NodeId node, Path folder)
+            throws IOException {
+        SortedMap<String, BackupFile> byNode = new TreeMap<>();
+        for (BackupFile backup : backups) {
+            BackupFile twice = byNode.put(backup.manifest().node(), backup);
+            if (twice != null) {
+                throw new IOException(
+                        twice.path() + " and " + backup.path() + " are of the same node");
+            }
+            for (BackupFile other : backups) {
+                ClusterId id = other.agreed().id();
+                if ((id != null && !backup.mayBeOf(id.value()))
+                        || !backup.manifest().ring().equals(other.manifest().ring())) {
+                    throw new IOException(
+                            backup.path()
+                                    + " and "
+                                    + other.path()
+                                    + " are of different clusters or rings");
+                }
+            }
+        }
+        BackupFile newest = Collections.max(byNode.values(), BY_AGREEMENT);
+        AgreedState was = newest.agreed();
+        if (!was.membership().states().containsKey(node)) {
+            throw new IOException(
+                    node + " is none of the members " + was.membership().states().keySet());
+        }
+        String all =
+                byNode.values().stream()
+                        .map(BackupFile::manifest)
+                        .map(one -> one.ring() + one.node() + " " + one.takenAtMillis())
+                        .collect(Collectors.joining());
+        ClusterId id =
+                new ClusterId(
+                        HexFormat.of()
+                                .toHexDigits(
+                                        UUID.nameUUIDFromBytes(all.getBytes(UTF_8))
+                                                .getMostSignificantBits()));
+        Epoch epoch = new Epoch(was.membership().epoch().value() + EPOCHS_SKIPPED);
+        AgreedState anew =
+                new AgreedState(
+                                was.membership(),
+                                was.addresses(),
+                                was.buckets(),
+                                id,
+                                was.strong(),
+                                was.credentials())
+                        .apply(new Command.GoOn(epoch))
+                        .state();
+        write(
+                byNode.getOrDefault(node.value(), newest),
+                id,
+                node,
+                Founding.snapshot(anew, VOTERS),
+                false,
+                folder);
+        return id;
+    }
+
+    /** What an operator has to know who restores a whole cluster from these. */
+    public static List<String> warnings(List<BackupFile> backups) {
+        List<String> warnings = new ArrayList<>();
+        AgreedState agreed = Collections.max(backups, BY_AGREEMENT).agreed();
+        Set<NodeId> lacking = new TreeSet<>(agreed.membership().states().keySet());
+        backups.forEach(backup -> lacking.remove(new NodeId(backup.manifest().node())));
+        if (!lacking.isEmpty()) {
+            warnings.add(
+                    "there is no backup of "
+                            + lacking
+                            + "; restore them by the same command, and they start without data");
+        }
+        LongSummaryStatistics taken =
+                backups.stream()
+                        .mapToLong(backup -> backup.manifest().takenAtMillis())
+                        .summaryStatistics();
+        warnings.add(
+                "the backups are from "
+                        + Instant.ofEpochMilli(taken.getMin())
+                        + " to "
+                        + Instant.ofEpochMilli(taken.getMax())
+                        + "; writes and deletes of that time may or may not count");
+        if (agreed.strong().areInUse()) {
+            warnings.add(
+                    "transactions of that time may count in part, and locks give their later tokens again");
+        }
+        if (!agreed.credentials().isEmpty()) {
+            warnings.add(
+                    "these tokens are valid, also those that were revoked since: "
+                            + agreed.credentials().keySet());
+        }
+        return warnings;
+    }
+
+    private static void write(
+            BackupFile backup,
+            ClusterId founded,
+            NodeId node,
+            Snapshot agreement,
+            boolean isAlone,
+            Path folder)
+            throws IOException {
+        BackupFile.Manifest manifest = backup.manifest();
+        boolean isOwn = manifest.node().equals(node.value());
+        if (isOwn) {
+            backup.check();
+        }
+        try (Stream<Path> files = Files.list(Files.createDirectories(folder))) {
+            if (files.anyMatch(file -> !file.endsWith("lost+found") && !file.endsWith("lock"))) {
+                throw new IOException(folder + " is not empty, and nothing is overwritten");
+            }
+        }
+        try (ClaimedFolder claimed = ClaimedFolder.claim(folder)) {
+            for (int next = 0; isOwn && next < manifest.shards(); next++) {
+                int shard = next;
+                backup.readShard(shard, rows -> claimed.restore(shard, rows, isAlone));
+            }
+            claimed.agreement().write(AgreementFile.encode(BackupFile.withoutVotes(agreement)));
+            claimed.label(founded, node, manifest.shards(), manifest.release());
+        }
+    }
+}

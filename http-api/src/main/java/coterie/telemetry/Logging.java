@@ -1,0 +1,145 @@
+package coterie.telemetry;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.encoder.JsonEncoder;
+import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
+import ch.qos.logback.classic.spi.Configurator;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.Appender;
+import ch.qos.logback.core.OutputStreamAppender;
+import ch.qos.logback.core.encoder.Encoder;
+import ch.qos.logback.core.rolling.RollingFileAppender;
+import ch.qos.logback.core.rolling.TimeBasedRollingPolicy;
+import ch.qos.logback.core.spi.ContextAwareBase;
+import coterie.config.TelemetrySettings;
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sets Logback up in code, which spares each command an XML parser. Logs go to standard error,
+ * since standard output belongs to the commands. With {@code -Dlogback.configurationFile} that file
+ * alone counts.
+ */
+public final class Logging extends ContextAwareBase implements Configurator {
+
+    /** The logger that tells what admins do, whatever the level. */
+    public static final String AUDIT = "coterie.audit";
+
+    private static final int AUDIT_DAYS = 400;
+
+    /** Control characters are replaced, so that no client writes a line of its own. */
+    private static final String PATTERN =
+            "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} [%thread] %level %logger - "
+                    + "%replace(%msg){'[\\x00-\\x1f\\x7f]', '?'}%replace( %mdc){'^ $', ''}%n";
+
+    @Override
+    public ExecutionStatus configure(LoggerContext context) {
+        if (hasOwnFile()) {
+            return ExecutionStatus.INVOKE_NEXT_IF_ANY;
+        }
+        Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
+        root.setLevel(Level.WARN);
+        root.addAppender(standardError(context, false));
+        context.getLogger("coterie").setLevel(Level.INFO);
+        context.getLogger(AUDIT).setLevel(Level.INFO);
+        return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
+    }
+
+    private static boolean hasOwnFile() {
+        return System.getProperty("logback.configurationFile") != null;
+    }
+
+    /**
+     * From now on the process logs as the settings say.
+     *
+     * @throws IOException where the audit file cannot be written
+     */
+    public static void follow(TelemetrySettings settings) throws IOException {
+        if (hasOwnFile()) {
+            return;
+        }
+        LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
+        level(settings.level());
+        if (settings.isJson()) {
+            Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
+            root.detachAppender("stderr");
+            root.addAppender(standardError(context, true));
+        }
+        Path audit = settings.auditFile();
+        if (audit != null) {
+            context.getLogger(AUDIT).addAppender(daily(context, audit, settings.isJson()));
+        }
+    }
+
+    /** Sets the least level of Coterie's own messages. */
+    public static void level(String level) {
+        ((Logger) LoggerFactory.getLogger("coterie")).setLevel(Level.toLevel(level));
+    }
+
+    private static Appender<ILoggingEvent> standardError(LoggerContext context, boolean isJson) {
+        OutputStreamAppender<ILoggingEvent> appender = new OutputStreamAppender<>();
+        appender.setName("stderr");
+        appender.setContext(context);
+        appender.setEncoder(encoder(context, isJson));
+        // A print stream hides failures, so logging goes on once a full disk has room again.
+        appender.setOutputStream(
+                new PrintStream(new FileOutputStream(FileDescriptor.err), true, UTF_8));
+        appender.start();
+        return appender;
+    }
+
+    private static Appender<ILoggingEvent> daily(LoggerContext context, Path file, boolean isJson)
+            throws IOException {
+        // Logback would go on in silence without the file.
+        Files.newOutputStream(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND).close();
+        RollingFileAppender<ILoggingEvent> appender = new RollingFileAppender<>();
+        appender.setName("audit");
+        appender.setContext(context);
+        appender.setFile(file.toString());
+        appender.setEncoder(encoder(context, isJson));
+        TimeBasedRollingPolicy<ILoggingEvent> days = new TimeBasedRollingPolicy<>();
+        days.setContext(context);
+        days.setParent(appender);
+        days.setFileNamePattern(file + ".%d");
+        days.setMaxHistory(AUDIT_DAYS);
+        days.start();
+        appender.setRollingPolicy(days);
+        appender.start();
+        return appender;
+    }
+
+    private static Encoder<ILoggingEvent> encoder(LoggerContext context, boolean isJson) {
+        Encoder<ILoggingEvent> encoder = isJson ? json() : text();
+        encoder.setContext(context);
+        encoder.start();
+        return encoder;
+    }
+
+    private static Encoder<ILoggingEvent> text() {
+        PatternLayoutEncoder text = new PatternLayoutEncoder();
+        text.setPattern(PATTERN);
+        text.setCharset(UTF_8);
+        return text;
+    }
+
+    private static Encoder<ILoggingEvent> json() {
+        JsonEncoder json = new JsonEncoder();
+        json.setWithFormattedMessage(true);
+        json.setWithMessage(false);
+        json.setWithArguments(false);
+        json.setWithContext(false);
+        json.setWithSequenceNumber(false);
+        json.setWithNanoseconds(false);
+        return json;
+    }
+}

@@ -1,0 +1,153 @@
+package coterie.telemetry;
+
+import coterie.config.TelemetrySettings;
+import coterie.replication.api.Trace;
+import coterie.ring.NodeId;
+import io.opentelemetry.api.trace.Span;
+import io.opentelemetry.api.trace.SpanKind;
+import io.opentelemetry.api.trace.StatusCode;
+import io.opentelemetry.api.trace.Tracer;
+import io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator;
+import io.opentelemetry.context.Context;
+import io.opentelemetry.context.propagation.TextMapGetter;
+import io.opentelemetry.exporter.otlp.http.trace.OtlpHttpSpanExporter;
+import io.opentelemetry.sdk.resources.Resource;
+import io.opentelemetry.sdk.trace.SdkTracerProvider;
+import io.opentelemetry.sdk.trace.export.BatchSpanProcessor;
+import io.opentelemetry.sdk.trace.samplers.Sampler;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends requests' traces to an OpenTelemetry collector. The node that the client asked sends all
+ * spans, those of its peers, too, so a trace has one clock. Where the collector is slow, spans are
+ * dropped. Safe from any thread.
+ */
+public final class Spans implements AutoCloseable {
+
+    private static final TextMapGetter<UnaryOperator<@Nullable String>> HEADERS =
+            new TextMapGetter<>() {
+                @SuppressWarnings("deprecation") // the interface still asks for it
+                @Override
+                public Iterable<String> keys(UnaryOperator<@Nullable String> headers) {
+                    return W3CTraceContextPropagator.getInstance().fields();
+                }
+
+                @Override
+                public @Nullable String get(
+                        @Nullable UnaryOperator<@Nullable String> headers, String name) {
+                    return headers == null ? null : headers.apply(name);
+                }
+            };
+
+    private final SdkTracerProvider provider;
+    private final Tracer tracer;
+    private final NodeId self;
+
+    /** Null where no traces are wanted. */
+    public static @Nullable Spans of(TelemetrySettings settings, NodeId self) {
+        String endpoint = settings.traces();
+        return endpoint == null ? null : new Spans(endpoint, settings.tracedPercent(), self);
+    }
+
+    private Spans(String endpoint, int percent, NodeId self) {
+        this.self = self;
+        this.provider =
+                SdkTracerProvider.builder()
+                        .addResource(
+                                Resource.builder()
+                                        .put("service.name", "coterie")
+                                        .put("service.instance.id", self.value())
+                                        .build())
+                        .setSampler(Sampler.parentBased(Sampler.traceIdRatioBased(percent / 100.0)))
+                        .addSpanProcessor(
+                                BatchSpanProcessor.builder(
+                                                OtlpHttpSpanExporter.builder()
+                                                        .setEndpoint(endpoint)
+                                                        .build())
+                                        .setScheduleDelay(Duration.ofSeconds(1))
+                                        .build())
+                        .build();
+        this.tracer = provider.get("coterie");
+    }
+
+    /** Begins a request's span below its {@code traceparent}; null where it is not to be traced. */
+    public @Nullable Open begin(String operation, UnaryOperator<@Nullable String> headers) {
+        Instant now = Instant.now();
+        Span span =
+                tracer.spanBuilder(operation)
+                        .setParent(
+                                W3CTraceContextPropagator.getInstance()
+                                        .extract(Context.root(), headers, HEADERS))
+                        .setSpanKind(SpanKind.SERVER)
+                        .setStartTimestamp(now)
+                        .startSpan();
+        return span.isRecording() ? new Open(span, now) : null;
+    }
+
+    /** The span of a request that is under way. */
+    public final class Open {
+
+        private final Span span;
+        private Instant firstStep;
+
+        private Open(Span span, Instant now) {
+            this.span = span;
+            this.firstStep = now;
+        }
+
+        public String traceId() {
+            return span.getSpanContext().getTraceId();
+        }
+
+        /**
+         * The request is read in, and its steps begin. Keys may be personal, so only the bucket is
+         * told.
+         */
+        public void reaches(String bucket) {
+            firstStep = Instant.now();
+            span.setAttribute("db.collection.name", bucket);
+        }
+
+        public void end(String method, int status, List<Trace.Step> steps) {
+            Instant now = Instant.now();
+            Map<NodeId, Span> handed = new HashMap<>();
+            for (Trace.Step step : steps) {
+                Instant at = firstStep.plusNanos(step.atNanos());
+                Span child =
+                        tracer.spanBuilder(step.what())
+                                .setParent(
+                                        Context.root().with(handed.getOrDefault(step.from(), span)))
+                                .setSpanKind(
+                                        step.from().equals(step.to())
+                                                ? SpanKind.INTERNAL
+                                                : SpanKind.CLIENT)
+                                .setAttribute("coterie.from", step.from().value())
+                                .setAttribute("coterie.to", step.to().value())
+                                .setAttribute("coterie.answer", step.answer())
+                                .setStartTimestamp(at)
+                                .startSpan();
+                child.end(step.answer().equals(Trace.PENDING) ? now : at.plusNanos(step.nanos()));
+                if (step.from().equals(self) && !step.to().equals(self)) {
+                    handed.put(step.to(), child);
+                }
+            }
+            span.setAttribute("http.request.method", method)
+                    .setAttribute("http.response.status_code", status)
+                    .setStatus(status >= 500 ? StatusCode.ERROR : StatusCode.UNSET)
+                    .end(now);
+        }
+    }
+
+    /** Sends what waits, if the collector takes it at once. */
+    @Override
+    public void close() {
+        provider.shutdown().join(2, TimeUnit.SECONDS);
+    }
+}

@@ -1,0 +1,93 @@
+package coterie.verify;
+
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** How often each promise was checked, and where it was broken. Safe from any thread. */
+public final class Findings {
+
+    /** Of each promise so many breaches are told. */
+    private static final int MOST_TOLD = 10;
+
+    /** What the cluster promises. */
+    public enum Promise {
+        DURABLE("nothing acknowledged is lost"),
+        FRESH("strict reads are never stale, and never go back"),
+        LINEARIZABLE("strong keys are linearizable"),
+        CONVERGENT("replicas converge");
+
+        private final String words;
+
+        Promise(String words) {
+            this.words = words;
+        }
+    }
+
+    private final Set<Promise> promises;
+    private final Map<Promise, Long> checks = new EnumMap<>(Promise.class);
+    private final Map<Promise, List<String>> breaches = new EnumMap<>(Promise.class);
+    private final Map<Promise, String> open = new EnumMap<>(Promise.class);
+    private final SortedMap<String, Long> failures = new TreeMap<>();
+
+    Findings(Set<Promise> promises) {
+        this.promises = promises;
+    }
+
+    /**
+     * @param breach null where the promise was kept
+     */
+    synchronized void checked(Promise promise, @Nullable String breach) {
+        checks.merge(promise, 1L, Long::sum);
+        if (breach != null) {
+            List<String> told = breaches.computeIfAbsent(promise, _ -> new ArrayList<>());
+            if (told.size() < MOST_TOLD) {
+                told.add(breach);
+            }
+        }
+    }
+
+    /** A check that was due could not be made. */
+    synchronized void unchecked(Promise promise, String why) {
+        open.putIfAbsent(promise, why);
+    }
+
+    /** A request has failed, which breaks no promise. */
+    synchronized void failed(String code) {
+        failures.merge(code, 1L, Long::sum);
+    }
+
+    /** How many checks were made so far. */
+    public synchronized long checks() {
+        return checks.values().stream().mapToLong(Long::longValue).sum();
+    }
+
+    /** Whether each promise was checked, and kept. */
+    public synchronized boolean areGood() {
+        return breaches.isEmpty() && open.isEmpty() && checks.keySet().containsAll(promises);
+    }
+
+    public synchronized List<String> lines() {
+        List<String> lines = new ArrayList<>();
+        for (Promise promise : promises) {
+            long count = checks.getOrDefault(promise, 0L);
+            String verdict =
+                    breaches.containsKey(promise)
+                            ? "BROKEN "
+                            : count == 0 || open.containsKey(promise) ? "UNKNOWN" : "ok     ";
+            lines.add(verdict + " " + promise.words + " (" + count + " checks)");
+            Stream.concat(
+                            breaches.getOrDefault(promise, List.of()).stream(),
+                            Stream.ofNullable(open.get(promise)))
+                    .forEach(why -> lines.add("          " + why));
+        }
+        lines.add("failed requests: " + (failures.isEmpty() ? "none" : failures));
+        return lines;
+    }
+}

@@ -1,0 +1,73 @@
+package coterie.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.client.Coterie;
+import coterie.config.Setting;
+import coterie.config.SettingSources;
+import coterie.config.Settings;
+import coterie.server.LocalCluster;
+import coterie.server.Server;
+import coterie.server.StartException;
+import java.nio.file.Path;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.Stream;
+
+/**
+ * Nodes in the tests' own process, which start much sooner than those of a {@link ProcessCluster}.
+ */
+final class ClusterHere implements AutoCloseable {
+
+    private final Queue<Throwable> broken = new ConcurrentLinkedQueue<>();
+    private final LocalCluster cluster;
+
+    ClusterHere(Path folder, int nodes, SettingSources sources)
+            throws StartException, InterruptedException {
+        cluster =
+                new LocalCluster(
+                        nodes,
+                        NodeUnderTest.freePorts(nodes).getFirst(),
+                        folder,
+                        Settings.from(
+                                sources.flag(Setting.PARTITIONS, "8")
+                                        .flag(Setting.STORAGE_SHARDS, "2")),
+                        new Server.Host(1, "test", broken::add));
+        cluster.start();
+    }
+
+    String url(int node) {
+        return cluster.urls().get(node);
+    }
+
+    ApiClient api(int node) {
+        return new ApiClient(url(node));
+    }
+
+    Coterie client() {
+        return Coterie.builder(cluster.urls().toArray(String[]::new)).attempts(12).build();
+    }
+
+    /** Runs a command against a node. */
+    Ended run(int node, Object... arguments) {
+        return Ended.of(
+                Stream.concat(
+                                Stream.of(arguments).map(Object::toString),
+                                Stream.of("--url", url(node)))
+                        .toArray(String[]::new));
+    }
+
+    void kill(int node) {
+        cluster.kill(cluster.nodes().get(node));
+    }
+
+    void start(int node) throws StartException, InterruptedException {
+        cluster.start(cluster.nodes().get(node));
+    }
+
+    @Override
+    public void close() {
+        cluster.nodes().forEach(cluster::kill);
+        assertThat(broken).isEmpty();
+    }
+}

@@ -1,0 +1,111 @@
+package coterie.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.ring.ClusterId;
+import coterie.ring.NodeId;
+import coterie.security.Secrets;
+import coterie.storage.core.StorageSettings;
+import coterie.storage.lmdb.DataFolder;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ConfigCommandTest {
+
+    @TempDir private Path folder;
+
+    private Ended run(String command, String yaml) throws IOException {
+        return Ended.of(
+                "config",
+                command,
+                "--config",
+                Files.writeString(folder.resolve("node.yaml"), yaml).toString());
+    }
+
+    @Test
+    void everyMistakeIsListedWithItsLineAndWhatIsAllowed() throws IOException {
+        Ended ended =
+                run(
+                        "check",
+                        """
+                        id: N_1
+                        http: nowhere
+                        hints:
+                          max-ag: [1, 2]
+                          enabled: maybe
+                        partitions: 100
+                        limits.siblings: [3]
+                        tls.cert: missing.pem
+                        """);
+        assertThat(ended.status()).isEqualTo(2);
+        assertThat(ended.err())
+                .containsPattern("yaml:1.*bad id")
+                .containsPattern("yaml:2.*HOST:PORT")
+                .containsPattern("yaml:4.*hints.max-age")
+                .containsPattern("yaml:5.*true nor false")
+                .containsPattern("yaml:6.*power of two")
+                .containsPattern("yaml:7.*1 to 10000")
+                .containsPattern("yaml:8.*no such file")
+                .contains("--data is missing", "--peer is missing", "--tls.key is missing");
+    }
+
+    @Test
+    void whatIsPrintedIsReadAgainAndHoldsNoSecret() throws IOException {
+        String secret = "s".repeat(Secrets.LEAST_LENGTH);
+        String printed =
+                run(
+                                "print",
+                                "id: 007\ndata: 'a \"b\" # c'\npeer: 0.0.0.0:1\nsecret-file: "
+                                        + Files.writeString(folder.resolve("s"), secret))
+                        .printed();
+        assertThat(printed)
+                .containsPattern("id: \"007\" +# .*yaml:1")
+                .containsPattern("ring.lease: \"10s\" +# default")
+                .doesNotContain(secret);
+        assertThat(run("check", printed).printed()).contains("007 are in order");
+    }
+
+    @Test
+    void anUnguardedAddressIsRefusedUnlessTheOperatorOrAFolderOfTheFirstReleaseSaysOtherwise()
+            throws IOException {
+        String node = "id: n1\ndata: " + folder + "\ncluster: n1=192.0.2.1:9101\n";
+        assertThat(run("check", node).err()).contains("not on loopback", "--insecure");
+        assertThat(run("check", node + "peer: localhost:1\nhttp: 0.0.0.0:2").status()).isEqualTo(2);
+        assertThat(run("check", node + "insecure: true").status()).isZero();
+        assertThat(
+                        run(
+                                        "check",
+                                        node
+                                                + "secret-file: "
+                                                + Files.writeString(folder.resolve("s"), "short"))
+                                .err())
+                .contains("24 or more")
+                .doesNotContain("short");
+        ClusterId cluster = new ClusterId("00000000000000aa");
+        DataFolder.open(folder, cluster, new NodeId("n1"), StorageSettings.defaults(1)).close();
+        assertThat(run("check", node).status()).isEqualTo(2);
+
+        String label =
+                "coterie data folder\nformat 2\ncluster "
+                        + cluster
+                        + "\nnode n1\nshards 1\nfolder 1\n";
+        CRC32C checksum = new CRC32C();
+        checksum.update(label.getBytes(UTF_8));
+        Files.writeString(
+                folder.resolve("coterie.folder"),
+                label + "checksum " + HexFormat.of().toHexDigits((int) checksum.getValue()) + "\n");
+        try (DataFolder upgraded =
+                DataFolder.open(folder, cluster, new NodeId("n1"), StorageSettings.defaults(1))) {
+            upgraded.finishUpgrade();
+        }
+        Ended old = run("check", node);
+        assertThat(old.status()).isZero();
+        assertThat(old.err()).contains("warning", "next release", "--secret-file");
+    }
+}

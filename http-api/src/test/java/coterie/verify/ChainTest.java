@@ -1,0 +1,42 @@
+package coterie.verify;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class ChainTest {
+
+    private final Chain chain = new Chain("k");
+    private final Chain.Link first = chain.begin(1);
+
+    @Test
+    void aWriteUnderWayMayBeMissedUntilSomebodyHasReadIt() {
+        long early = chain.known();
+        assertThat(chain.read(early, first)).isNull();
+        assertThat(chain.read(early, Chain.Link.NONE)).isNull();
+        assertThat(chain.read(chain.known(), Chain.Link.NONE)).contains("after place 1");
+        assertThat(chain.written(early, first)).isNull();
+    }
+
+    @Test
+    void twoWritesCannotWinOnePlace() {
+        assertThat(chain.written(0, first)).isNull();
+        assertThat(chain.written(0, chain.begin(1))).contains("both");
+    }
+
+    @Test
+    void aRefusedWriteIsNeverReadBeforeOrAfter() {
+        assertThat(chain.refused(first)).isNull();
+        assertThat(chain.read(0, first)).contains("refused");
+        Chain.Link second = chain.begin(1);
+        assertThat(chain.read(0, second)).isNull();
+        assertThat(chain.refused(second)).contains("was read");
+    }
+
+    @Test
+    void aFailedConditionNeedsAWinnerAndShowsItsPlace() {
+        assertThat(chain.lost(chain.begin(1))).isNull();
+        assertThat(chain.read(chain.known(), Chain.Link.NONE)).contains("after place 1");
+        assertThat(chain.lost(first)).contains("no other write");
+    }
+}

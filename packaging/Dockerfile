@@ -1,0 +1,17 @@
+# mvn -B -DskipTests package && docker build -t coterie packaging
+FROM eclipse-temurin:25-jre AS unpacked
+ADD target/coterie-*.tar.gz /unpacked/
+RUN mv /unpacked/coterie-* /opt/coterie
+
+FROM eclipse-temurin:25-jre
+# kubernetes/stop.sh asks the API server with curl.
+RUN apt-get update && apt-get install -y --no-install-recommends curl && rm -rf /var/lib/apt/lists/* \
+    && useradd --uid 8101 --home-dir /var/lib/coterie coterie \
+    && install -d -o coterie -g coterie /var/lib/coterie
+COPY --from=unpacked /opt/coterie /opt/coterie
+ENV PATH=/opt/coterie:$PATH COTERIE_DATA=/var/lib/coterie COTERIE_HTTP=0.0.0.0:8101 COTERIE_PEER=0.0.0.0:9101
+USER 8101
+VOLUME /var/lib/coterie
+EXPOSE 8101 9101
+ENTRYPOINT ["coterie"]
+CMD ["serve"]

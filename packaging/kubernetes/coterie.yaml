@@ -1,0 +1,131 @@
+# docs/installing.md says how to use this. It needs the Secret "coterie", with the keys secret and root-token.
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: coterie}
+data:
+  # Say "false" once the cluster runs: a founder that has lost its volume then joins, and founds nothing.
+  founding: "true"
+  coterie.yaml: |
+    secret-file: /run/coterie/secret
+    log:
+      format: json
+---
+apiVersion: v1
+kind: Service
+metadata: {name: coterie}
+spec:
+  selector: {app: coterie}
+  ports:
+    - {name: http, port: 8101}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: coterie-peers}
+spec:
+  clusterIP: None
+  # Nodes must find each other before they are ready, and while they leave.
+  publishNotReadyAddresses: true
+  selector: {app: coterie}
+  ports:
+    - {name: peer, port: 9101}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: coterie}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: coterie}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: coterie}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {name: coterie}
+rules:
+  - {apiGroups: [apps], resources: [statefulsets/scale], resourceNames: [coterie], verbs: [get]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {name: coterie}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: coterie}
+subjects:
+  - {kind: ServiceAccount, name: coterie}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: coterie}
+spec:
+  replicas: 3
+  serviceName: coterie-peers
+  podManagementPolicy: Parallel
+  # Time for a restarted node's hints to arrive before the next one stops.
+  minReadySeconds: 30
+  selector:
+    matchLabels: {app: coterie}
+  template:
+    metadata:
+      labels: {app: coterie}
+    spec:
+      serviceAccountName: coterie
+      # The Services' variables would look like settings.
+      enableServiceLinks: false
+      # For handing the data over; an ordinary stop takes seconds.
+      terminationGracePeriodSeconds: 21600
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 8101
+        fsGroup: 8101
+        seccompProfile: {type: RuntimeDefault}
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {app: coterie}
+      containers:
+        - name: coterie
+          image: coterie
+          command: [/opt/coterie/kubernetes/start.sh]
+          lifecycle:
+            preStop:
+              exec: {command: [/opt/coterie/kubernetes/stop.sh]}
+          env:
+            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            - {name: POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
+            - {name: PEER_DOMAIN, value: coterie-peers.$(POD_NAMESPACE).svc}
+            - {name: FOUNDING, valueFrom: {configMapKeyRef: {name: coterie, key: founding}}}
+            - {name: COTERIE_CONFIG, value: /etc/coterie/coterie.yaml}
+            - {name: COTERIE_ROOT_TOKEN_FILE, value: /run/coterie/root-token}
+          ports:
+            - {name: http, containerPort: 8101}
+            - {name: peer, containerPort: 9101}
+          # A node that joins may wait five minutes for its turn before it listens.
+          startupProbe: {httpGet: {path: /health/live, port: http}, periodSeconds: 5, failureThreshold: 120}
+          livenessProbe: {httpGet: {path: /health/live, port: http}, timeoutSeconds: 5, failureThreshold: 6}
+          readinessProbe: {httpGet: {path: /health/ready, port: http}, periodSeconds: 3, timeoutSeconds: 3}
+          resources:
+            requests: {cpu: "2", memory: 4Gi}
+            limits: {memory: 4Gi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/coterie}
+            - {name: config, mountPath: /etc/coterie}
+            - {name: secrets, mountPath: /run/coterie}
+            - {name: tmp, mountPath: /tmp}
+      volumes:
+        - {name: config, configMap: {name: coterie}}
+        - {name: secrets, secret: {secretName: coterie}}
+        - {name: tmp, emptyDir: {}}
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 20Gi}

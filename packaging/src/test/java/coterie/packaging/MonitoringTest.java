@@ -1,0 +1,116 @@
+package coterie.packaging;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import coterie.client.Coterie;
+import coterie.client.Request;
+import coterie.config.Settings;
+import coterie.server.LocalCluster;
+import coterie.server.Server;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The alerts and the dashboard, against the metrics of a running node. */
+class MonitoringTest {
+
+    @TempDir private static Path folder;
+    private static String metrics = "";
+
+    @BeforeAll
+    static void scrape() throws Exception {
+        LocalCluster cluster =
+                new LocalCluster(
+                        2,
+                        0,
+                        folder,
+                        Settings.defaults(),
+                        new Server.Host(
+                                1,
+                                "test",
+                                broken -> {
+                                    throw new AssertionError(broken);
+                                }));
+        cluster.start();
+        try {
+            metrics =
+                    new String(
+                            Coterie.of(cluster.urls().getFirst())
+                                    .send(Request.of("GET", "/metrics"))
+                                    .join()
+                                    .body(),
+                            UTF_8);
+        } finally {
+            cluster.stop();
+        }
+    }
+
+    private static List<String> queries(String file) throws IOException {
+        return new YAMLMapper()
+                .readTree(Shell.SOURCES.resolve("monitoring/" + file).toFile())
+                .findValuesAsText("expr");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"alerts.yml", "dashboard.json"})
+    void eachMetricAndLabelThatIsAskedForIsThere(String file) throws IOException {
+        Pattern selector = Pattern.compile("((?:coterie|jvm|process)_\\w+)(?:\\{([^}]*))?");
+        assertThat(queries(file).stream().flatMap(query -> selector.matcher(query).results()))
+                .hasSizeGreaterThan(10)
+                .allSatisfy(asked -> {
+                    List<String> labels =
+                            Stream.of(Objects.toString(asked.group(2), "").split(",", -1))
+                                    .filter(label -> label.matches("(?!job)\\w+=\".*"))
+                                    .toList();
+                    assertThat(
+                                    metrics.lines()
+                                            .anyMatch(line ->
+                                                    line.matches(asked.group(1) + "[ {].*")
+                                                            && labels.stream()
+                                                                    .allMatch(line::contains)))
+                            .as(asked.group())
+                            .isTrue();
+                });
+    }
+
+    @Test
+    void promtoolTakesTheQueriesAndFindsFaultOnlyWithTheOldNames() throws Exception {
+        Shell shell = new Shell(folder);
+        shell.assume("promtool");
+        var rules =
+                queries("dashboard.json").stream()
+                        .map(query ->
+                                Map.of(
+                                        "record",
+                                        "panel",
+                                        "expr",
+                                        query.replace("$__rate_interval", "1m")))
+                        .toList();
+        new YAMLMapper()
+                .writeValue(
+                        folder.resolve("panels.yml").toFile(),
+                        Map.of("groups", List.of(Map.of("name", "panels", "rules", rules))));
+        Files.writeString(folder.resolve("metrics"), metrics);
+
+        shell.run(
+                "promtool check rules --lint=none panels.yml; promtool check rules \"$SOURCES/monitoring/alerts.yml\"");
+        assertThat(
+                        shell.run("promtool check metrics <metrics || [ $? = 3 ]")
+                                .lines()
+                                .filter(line -> line.startsWith("coterie_")))
+                .isNotEmpty()
+                .allMatch(line -> metrics.contains("\n" + line.split(" ", 2)[0] + "_total "));
+    }
+}

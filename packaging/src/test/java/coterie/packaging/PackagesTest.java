@@ -1,0 +1,144 @@
+package coterie.packaging;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import java.io.StringReader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Properties;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Each way to install Coterie ends in a node that stores a value. */
+class PackagesTest {
+
+    @TempDir private Path folder;
+
+    private static void assertServes(Shell shell, String serve) throws Exception {
+        Process node = shell.start("exec \"$LAUNCHER\" " + serve);
+        try {
+            List<String> said = new ArrayList<>();
+            String ready =
+                    node.inputReader(UTF_8)
+                            .lines()
+                            .peek(said::add)
+                            .filter(line -> line.startsWith("ready "))
+                            .findFirst()
+                            .orElseThrow(() -> new AssertionError(said));
+            assertThat(
+                            shell.with("COTERIE_URL", ready.split(" ", -1)[1])
+                                    .run(
+                                            "\"$LAUNCHER\" put carts ann tea >/dev/null; \"$LAUNCHER\" get carts ann"))
+                    .startsWith("tea");
+            node.toHandle().destroy();
+            assertThat(node.waitFor()).isZero();
+        } finally {
+            node.destroyForcibly();
+        }
+    }
+
+    @Test
+    void theArchiveRunsFromAFolderWithBlanksOnARuntimeAlone() throws Exception {
+        Path home = folder.resolve("my apps/coterie-" + Shell.VERSION);
+        Shell shell = new Shell(folder).with("LAUNCHER", home.resolve("coterie"));
+        shell.run(
+                """
+                mkdir -p 'my apps' 'a jre/bin' bin
+                tar -xzf "$SOURCES/target/coterie-$VERSION.tar.gz" -C 'my apps'
+                cp "$JAVA_HOME/release" 'a jre'
+                printf '#!/bin/sh\\n: >used; exec "%s/bin/java" "$@"' "$JAVA_HOME" >'a jre/bin/java'
+                chmod +x 'a jre/bin/java'
+                for tool in dirname grep; do ln -s "$(command -v $tool)" bin; done
+                """);
+
+        assertServes(
+                shell.with("JAVA_HOME", folder.resolve("a jre"))
+                        .with("PATH", folder.resolve("bin")),
+                "dev --http-port 0");
+
+        assertThat(folder.resolve("used")).exists();
+        assertThat(home.resolve("LICENSE")).exists();
+        String licences = Files.readString(home.resolve("licenses/THIRD-PARTY.txt"));
+        try (Stream<Path> jars = Files.list(home.resolve("lib/node"))) {
+            List<String> names =
+                    jars.map(jar -> jar.getFileName().toString().replaceFirst("-\\d.*", ""))
+                            .toList();
+            assertThat(names)
+                    .contains("lmdbjava")
+                    .noneMatch(name -> name.matches("jmh.*|junit.*"))
+                    .allMatch(licences::contains);
+            assumeTrue(
+                    Files.exists(Shell.SOURCES.resolve("target/bom.json")),
+                    "CycloneDX makes no bill offline");
+            assertThat(
+                            new JsonMapper()
+                                    .readTree(home.resolve("licenses/bom.json").toFile())
+                                    .path("components")
+                                    .findValuesAsText("name"))
+                    .containsAll(names);
+        }
+    }
+
+    @Test
+    void theDebianPackageInstallsIntoAnEmptyRootAndItsUnitRunsANode() throws Exception {
+        Path root = folder.resolve("root");
+        Shell shell = new Shell(folder).with("LAUNCHER", root.resolve("usr/bin/coterie"));
+        shell.assume("dpkg");
+        String dpkg =
+                "dpkg --root=\"$PWD/root\" --log=dpkg.log --force-not-root,script-chrootless,depends ";
+        shell.run(
+                "mkdir -p root/etc root/var/lib/dpkg; touch root/etc/passwd root/etc/group root/var/lib/dpkg/status");
+        shell.run(dpkg + "-i \"$SOURCES/target/coterie_${VERSION}_all.deb\"");
+        Properties unit = new Properties();
+        unit.load(
+                new StringReader(
+                        Files.readString(root.resolve("usr/lib/systemd/system/coterie.service"))));
+
+        assertThat(root.resolve("etc/passwd")).content().startsWith(unit.getProperty("User") + ":");
+        // What systemd would do, below this root.
+        shell.run(
+                "mkdir -p root/var/log/"
+                        + unit.getProperty("LogsDirectory")
+                        + "; sed -i 's, /var, root/var,' root/etc/coterie/*.yaml");
+        assertServes(
+                shell,
+                unit.getProperty("ExecStart")
+                                .replace("/usr/bin/coterie ", "")
+                                .replace(" /etc", " root/etc")
+                        + " --http 127.0.0.1:0 --peer 127.0.0.1:0");
+        shell.run(dpkg + "--purge coterie");
+        assertThat(root.resolve("usr/share/coterie")).doesNotExist();
+        assertThat(
+                        root.resolve(
+                                "var/lib/"
+                                        + unit.getProperty("StateDirectory")
+                                        + "/coterie.folder"))
+                .exists();
+    }
+
+    @Test
+    void systemdKnowsEachLineOfTheUnitAndFindsItHardened() throws Exception {
+        Shell shell = new Shell(folder);
+        shell.assume("systemd-analyze");
+        assertThat(
+                        shell.run(
+                                "systemd-analyze security --offline=true --threshold=20 "
+                                        + "\"$SOURCES/debian/coterie.service\""))
+                .doesNotContain("ignoring");
+    }
+
+    @Test
+    @Tag("long")
+    void aCloneBuildsItselfAndRuns() throws Exception {
+        Shell shell = new Shell(folder).with("LAUNCHER", folder.resolve("a clone/coterie"));
+        shell.with("URL", Shell.ROOT.toUri()).run("git clone -q \"$URL\" 'a clone'");
+        assertServes(shell, "dev --http-port 0");
+    }
+}

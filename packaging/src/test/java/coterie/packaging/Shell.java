@@ -1,0 +1,61 @@
+package coterie.packaging;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+
+/** Runs scripts in a folder, with nothing in their environment but what is given. */
+record Shell(Path folder, Map<String, String> environment) {
+
+    static final Path ROOT = Path.of(System.getProperty("coterie.root"));
+    static final Path SOURCES = ROOT.resolve("packaging");
+    static final String VERSION = System.getProperty("coterie.version");
+
+    Shell(Path folder) {
+        this(
+                folder,
+                Map.of(
+                        "PATH",
+                        System.getenv("PATH") + ":/usr/sbin:/sbin",
+                        "JAVA_HOME",
+                        System.getProperty("java.home"),
+                        "SOURCES",
+                        SOURCES.toString(),
+                        "VERSION",
+                        VERSION));
+    }
+
+    Shell with(String name, Object value) {
+        Map<String, String> more = new HashMap<>(environment);
+        more.put(name, value.toString());
+        return new Shell(folder, more);
+    }
+
+    Process start(String script) throws IOException {
+        ProcessBuilder builder =
+                new ProcessBuilder("/bin/sh", "-ec", script)
+                        .directory(folder.toFile())
+                        .redirectErrorStream(true);
+        builder.environment().clear();
+        builder.environment().putAll(environment);
+        return builder.start();
+    }
+
+    /** What the script prints; it must end with 0. */
+    String run(String script) throws IOException, InterruptedException {
+        Process process = start(script);
+        String printed = new String(process.getInputStream().readAllBytes(), UTF_8);
+        assertThat(process.waitFor()).as("%s%n%s", script, printed).isZero();
+        return printed;
+    }
+
+    /** Skips the test where a program is missing. */
+    void assume(String program) throws IOException, InterruptedException {
+        assumeTrue(start("command -v " + program).waitFor() == 0, "there is no " + program);
+    }
+}

@@ -1,0 +1,58 @@
+package coterie.replication.agreed;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.api.BucketProperties;
+import coterie.ring.Epoch;
+import coterie.ring.Member;
+import coterie.ring.NodeId;
+import coterie.ring.Ring;
+import coterie.ring.property.Gen;
+import coterie.ring.property.Property;
+import coterie.storage.codec.MalformedException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class GrantTest {
+
+    @Test
+    void aPatternMatchesAsItsRegularExpressionDoes() {
+        Gen<List<String>> pairs =
+                Gen.texts("ab*", 1, 6)
+                        .flatMap(pattern ->
+                                Gen.texts("ab", 1, 7).map(bucket -> List.of(pattern, bucket)));
+        Property.forAll(
+                20_000,
+                pairs,
+                pair -> {
+                    Grant grant = Grant.parse("write:" + pair.getFirst());
+                    assertThat(grant.allows(Grant.Role.READ, pair.getLast()))
+                            .isEqualTo(pair.getLast().matches(pair.getFirst().replace("*", ".*")));
+                    assertThat(grant.allows(Grant.Role.READ, Grant.ALL))
+                            .isEqualTo(pair.getFirst().matches("\\*+"));
+                    assertThat(grant.allows(Grant.Role.ADMIN, pair.getLast())).isFalse();
+                });
+    }
+
+    @Test
+    void credentialsUpToTheLimitOutliveOtherCommandsAndTheirBytes() throws MalformedException {
+        AgreedState state =
+                AgreedState.founding(Ring.founding(List.of(Member.of(new NodeId("n1"))), 4));
+        for (int i = 0; i <= AgreedState.MAX_CREDENTIALS; i++) {
+            Command add =
+                    new Command.AddCredential(
+                            new Credential("c" + i, "hash", List.of(Grant.parse("admin"))));
+            state = state.apply(AgreedCodec.decodeCommand(AgreedCodec.encode(add))).state();
+        }
+        for (Command other :
+                List.of(
+                        new Command.SetStrongCopies(3),
+                        new Command.GoOn(new Epoch(9)),
+                        new Command.SetBucket("b", BucketProperties.DEFAULT))) {
+            state = state.apply(other).state();
+        }
+
+        assertThat(state.credentials()).hasSize(AgreedState.MAX_CREDENTIALS);
+        assertThat(AgreedCodec.decodeState(AgreedCodec.encode(state))).isEqualTo(state);
+    }
+}

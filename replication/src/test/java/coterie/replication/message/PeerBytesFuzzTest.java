@@ -1,0 +1,99 @@
+package coterie.replication.message;
+
+import coterie.consensus.Bytes;
+import coterie.consensus.Snapshot;
+import coterie.consensus.Voters;
+import coterie.replication.agreed.Address;
+import coterie.replication.agreed.AgreedCodec;
+import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.Command;
+import coterie.replication.agreed.Credential;
+import coterie.replication.agreed.Grant;
+import coterie.replication.agreed.HostPort;
+import coterie.replication.api.BucketProperties;
+import coterie.replication.cluster.JoinAnswer;
+import coterie.replication.cluster.JoinCodec;
+import coterie.replication.cluster.JoinRequest;
+import coterie.replication.paxos.DurableStateCodec;
+import coterie.replication.paxos.PaxosLog;
+import coterie.replication.rollback.Lives;
+import coterie.ring.ClusterId;
+import coterie.ring.Member;
+import coterie.ring.NodeId;
+import coterie.ring.Ring;
+import coterie.ring.RingChange;
+import coterie.ring.property.Fuzz;
+import coterie.ring.property.Gen;
+import coterie.storage.codec.MalformedException;
+import coterie.storage.codec.Output;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+
+/** What a peer may send, and what a node keeps of it in files. */
+class PeerBytesFuzzTest {
+
+    private static final NodeId N1 = new NodeId("n1");
+    private static final Member N2 = Member.of(new NodeId("n2"));
+    private static final Address ADDRESS =
+            new Address(new HostPort("::1", 1), new HostPort("h", 2));
+    private static final ClusterId ID = new ClusterId("00000000000000aa");
+    private static final List<Command> COMMANDS =
+            List.of(
+                    new Command.Identify(ID),
+                    new Command.SetDisk(N1, 7),
+                    new Command.SetBucket("b", BucketProperties.DEFAULT),
+                    new Command.Begin(new RingChange.Join(N2), ADDRESS),
+                    new Command.SetMember(N1, 2, "z"),
+                    new Command.AddCredential(
+                            new Credential("a", "h", List.of(Grant.parse("admin")))));
+
+    private static void fuzz(byte[] sound, Fuzz.Parser<byte[]> parser) {
+        Fuzz.bytes(_ -> sound, parser, MalformedException.class);
+    }
+
+    @Test
+    void messagesAreReadOrRefused() {
+        Gen<byte[]> sound =
+                MessageExamples.ALL.map(message -> {
+                    Output out = new Output();
+                    MessageCodec.encode(message, out);
+                    return out.toBytes();
+                });
+        Fuzz.bytes(
+                sound,
+                bytes -> MessageCodec.decode(bytes, 0, bytes.length),
+                MalformedException.class);
+    }
+
+    @Test
+    void whatIsAgreedOnIsReadOrRefused() {
+        AgreedState state = AgreedState.founding(Ring.founding(List.of(Member.of(N1)), 2));
+        for (Command command : COMMANDS) {
+            state = state.apply(command).state();
+        }
+        Snapshot log = Snapshot.founding(Voters.founding(List.of(N1)), Bytes.copyOf(new byte[3]));
+
+        Fuzz.bytes(
+                Gen.oneOf(COMMANDS).map(AgreedCodec::encode),
+                AgreedCodec::decodeCommand,
+                MalformedException.class);
+        fuzz(AgreedCodec.encode(state), AgreedCodec::decodeState);
+        fuzz(
+                DurableStateCodec.encode(PaxosLog.begin(log, new SplittableRandom(1))),
+                DurableStateCodec::decode);
+        fuzz(JoinCodec.encode(new JoinAnswer.Joined(ID, log)), JoinCodec::decodeAnswer);
+        fuzz(
+                JoinCodec.encode(new JoinRequest(N2, ADDRESS, N1, ID, JoinCodec.formats())),
+                JoinCodec::decodeRequest);
+        fuzz(
+                HexFormat.of()
+                        .parseHex(
+                                "02"
+                                        + "01000000000000000102"
+                                        + "01026e31"
+                                        + "01000000000000000304"),
+                Lives::decode);
+    }
+}

@@ -1,0 +1,133 @@
+package coterie.replication.vertx;
+
+import static coterie.replication.vertx.Fixture.N1;
+import static coterie.replication.vertx.Fixture.N2;
+import static coterie.replication.vertx.PeerGuard.Rollout.ACCEPT;
+import static coterie.replication.vertx.PeerGuard.Rollout.PREFER;
+import static coterie.replication.vertx.PeerGuard.Rollout.REQUIRE;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import coterie.replication.message.Reply;
+import coterie.replication.vertx.PeerGuard.Rollout;
+import coterie.ring.Epoch;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class PeerGuardTest {
+
+    private static final String SECRET = "the first secret";
+    private static final List<String> PROTOCOLS = List.of("TLSv1.3");
+
+    private static PeerGuard secrets(Rollout rollout, String... secrets) {
+        return new PeerGuard(null, List.of(secrets), rollout);
+    }
+
+    private static PeerGuard tls(
+            Authority signer, Authority trusted, String name, Rollout rollout, String... secrets)
+            throws Exception {
+        PeerGuard.Tls tls =
+                PeerGuard.Tls.of(
+                        signer.sign(name).toKeyManagerFactory(),
+                        trusted.own().toTrustManagerFactory(),
+                        PROTOCOLS);
+        return new PeerGuard(() -> tls, List.of(secrets), rollout);
+    }
+
+    private static void assertMeet(PeerGuard first, PeerGuard second) throws Exception {
+        try (Fixture fixture = new Fixture()) {
+            Recorder one = new Recorder();
+            PeerTransport n1 = fixture.start(fixture.settings(N1).with(first), one);
+            PeerTransport n2 = fixture.start(fixture.settings(N2).with(second), new Recorder());
+            Fixture.until(
+                    () -> n1.peers().getFirst().connected() && n2.peers().getFirst().connected());
+            ShardLoop loop = n2.shards().getFirst();
+            loop.mailbox()
+                    .post(() -> loop.environment().send(N1, new Reply.Stored(7, Epoch.FIRST)));
+            assertThat(one.next().message().id()).isEqualTo(7);
+        }
+    }
+
+    /** The first neither lets the second in nor speaks to it. */
+    private static void assertRefuses(PeerGuard first, PeerGuard second) throws Exception {
+        try (Fixture fixture = new Fixture()) {
+            PeerTransport n1 = fixture.start(fixture.settings(N1).with(first), new Recorder());
+            fixture.start(fixture.settings(N2).with(second), new Recorder());
+            Fixture.until(() ->
+                    n1.peers().getFirst().refusal() == RefusalReason.UNTRUSTED
+                            && n1.statistics()
+                                            .refusedHandshakes()
+                                            .getOrDefault(RefusalReason.UNTRUSTED, 0L)
+                                    > 0);
+            assertThat(n1.statistics().incomingConnections()).isZero();
+            assertThat(n1.statistics().outgoingConnections()).isZero();
+        }
+    }
+
+    @Test
+    void aSecretKeepsOutWhoHasAnotherOrNone() throws Exception {
+        assertRefuses(secrets(REQUIRE, SECRET), secrets(REQUIRE, "another"));
+        assertRefuses(secrets(REQUIRE, SECRET), PeerGuard.NONE);
+    }
+
+    @Test
+    void tlsKeepsOutAnotherAuthorityAnotherNameAndPlainText() throws Exception {
+        Authority ours = Authority.named("ours");
+        PeerGuard guard = tls(ours, ours, "n1", REQUIRE, SECRET);
+        assertRefuses(guard, tls(Authority.named("theirs"), ours, "n2", REQUIRE));
+        assertRefuses(guard, tls(ours, ours, "n3", REQUIRE));
+        assertRefuses(guard, secrets(REQUIRE, SECRET));
+        assertRefuses(guard, PeerGuard.NONE);
+    }
+
+    @Test
+    void nodesOneStepApartMeetAllTheWayFromNothingThroughTwoSecretsToTls() throws Exception {
+        Authority ours = Authority.named("ours");
+        List<PeerGuard> behind = steps(ours, "n1");
+        List<PeerGuard> ahead = steps(ours, "n2");
+        for (int step = 1; step < ahead.size(); step++) {
+            assertMeet(behind.get(step - 1), ahead.get(step));
+        }
+    }
+
+    private static List<PeerGuard> steps(Authority ours, String name) throws Exception {
+        return List.of(
+                PeerGuard.NONE,
+                secrets(ACCEPT, SECRET),
+                secrets(PREFER, SECRET),
+                secrets(REQUIRE, SECRET),
+                secrets(REQUIRE, SECRET, "next"),
+                secrets(REQUIRE, "next", SECRET),
+                secrets(REQUIRE, "next"),
+                tls(ours, ours, name, ACCEPT, "next"),
+                tls(ours, ours, name, PREFER, "next"),
+                tls(ours, ours, name, REQUIRE));
+    }
+
+    @Test
+    void whatACallerSentHoldsNoSecretAndOpensNothingASecondTime() {
+        EmbeddedChannel caller = new EmbeddedChannel(SecretProof.calling(SECRET));
+        EmbeddedChannel listener = new EmbeddedChannel(SecretProof.listening(List.of(SECRET)));
+        ByteBuf heard = Unpooled.buffer();
+        caller.writeOutbound(Unpooled.copiedBuffer("hello", UTF_8));
+        for (ByteBuf sent = caller.readOutbound(); sent != null; sent = caller.readOutbound()) {
+            heard.writeBytes(sent.duplicate());
+            listener.writeInbound(sent);
+            if (listener.readOutbound() instanceof ByteBuf answer) {
+                caller.writeInbound(answer);
+            }
+        }
+        EmbeddedChannel again = new EmbeddedChannel(SecretProof.listening(List.of(SECRET)));
+
+        assertThat(listener.<ByteBuf>readInbound().toString(UTF_8)).isEqualTo("hello");
+        assertThat(heard.toString(ISO_8859_1)).doesNotContain(SECRET);
+        assertThatThrownBy(() -> again.writeInbound(heard))
+                .hasMessageContaining("same cluster secret");
+        assertThat(again.inboundMessages()).isEmpty();
+    }
+}

@@ -1,0 +1,150 @@
+package coterie.storage.core;
+
+import coterie.storage.codec.KeyCodec;
+import coterie.storage.codec.MalformedException;
+import coterie.storage.table.Table;
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.WritableByteChannel;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+
+/**
+ * A shard's rows as a stream, and a shard made of one. Rows come in the order of their keys, so the
+ * new tables have no free pages.
+ *
+ * <p>The bytes: for each row u8 table, u16 and so many bytes of key, u32 and so many of value; then
+ * 255.
+ */
+public final class ShardCopy {
+
+    private static final int END = 255;
+
+    private ShardCopy() {}
+
+    /** Where the rows go: see {@link SortedTables#commit}. */
+    public interface Target {
+        void commit(Consumer<SortedTables.Transaction> changes) throws IOException;
+    }
+
+    private record Row(Table table, ByteBuffer key, ByteBuffer value) {}
+
+    /** Writes all that an open view shows. */
+    public static void write(SortedTables.View view, OutputStream stream) throws IOException {
+        DataOutputStream out = new DataOutputStream(new BufferedOutputStream(stream));
+        WritableByteChannel bytes = Channels.newChannel(out);
+        for (Table table : Table.values()) {
+            try (SortedTables.Cursor cursor = view.cursor(table)) {
+                for (boolean found = cursor.seek(new byte[1]); found; found = cursor.next()) {
+                    ByteBuffer key = cursor.key();
+                    ByteBuffer value = cursor.value();
+                    out.writeByte(table.number());
+                    out.writeShort(key.remaining());
+                    bytes.write(key);
+                    out.writeInt(value.remaining());
+                    bytes.write(value);
+                }
+            }
+        }
+        out.writeByte(END);
+        out.flush();
+    }
+
+    /**
+     * Fills empty tables. The shard will start under a new incarnation, and as one that may have
+     * forgotten something.
+     *
+     * @param isAlone whether the other replicas have gone on since. It then keeps no hint, which
+     *     may be older than a forgotten deletion, and no cell, since it has forgotten promises
+     */
+    public static void read(InputStream stream, Target into, boolean isAlone) throws IOException {
+        DataInputStream in = new DataInputStream(new BufferedInputStream(stream));
+        Set<Table> leftOut =
+                isAlone
+                        ? EnumSet.of(Table.HINTS, Table.HINT_ORDER, Table.CELLS, Table.CELL_LISTING)
+                        : EnumSet.noneOf(Table.class);
+        List<Row> rows = new ArrayList<>();
+        long bytes = 0;
+        try {
+            for (int number = in.readUnsignedByte();
+                    number != END;
+                    number = in.readUnsignedByte()) {
+                Table table = number == Table.SHARD.number() ? Table.SHARD : Table.logged(number);
+                ByteBuffer key = take(in, in.readUnsignedShort(), KeyCodec.MAX_HINT_BYTES);
+                ByteBuffer value = take(in, in.readInt(), Integer.MAX_VALUE);
+                if (!leftOut.contains(table)) {
+                    rows.add(new Row(table, key, table == Table.SHARD ? restored(value) : value));
+                    bytes += KeyCodec.MAX_BYTES + value.capacity();
+                }
+                if (bytes >= Recovery.MAX_BATCH_BYTES) {
+                    commit(rows, into);
+                    bytes = 0;
+                }
+            }
+        } catch (MalformedException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+        commit(rows, into);
+    }
+
+    private static ByteBuffer take(InputStream in, int length, int most) throws IOException {
+        byte[] bytes = in.readNBytes(Math.clamp(length, 0, most));
+        if (bytes.length != length) {
+            throw new EOFException("a row is cut short");
+        }
+        return ByteBuffer.wrap(bytes);
+    }
+
+    private static ByteBuffer restored(ByteBuffer state) throws MalformedException {
+        ShardState was = ShardState.decode(state);
+        return ByteBuffer.wrap(
+                new ShardState(
+                                was.incarnation(),
+                                was.sequence(),
+                                false,
+                                was.commits(),
+                                true,
+                                was.run())
+                        .encode());
+    }
+
+    private static void commit(List<Row> rows, Target into) throws IOException {
+        into.commit(transaction ->
+                rows.forEach(row ->
+                        Tables.put(
+                                transaction, row.table(), row.key().array(), row.value().array())));
+        rows.clear();
+    }
+
+    /** The buckets in a listing table, by one seek for each bucket and partition. */
+    public static SortedSet<String> buckets(SortedTables.View view, Table listing)
+            throws IOException {
+        SortedSet<String> buckets = new TreeSet<>();
+        try (SortedTables.Cursor cursor = view.cursor(listing)) {
+            byte[] from = new byte[1];
+            while (cursor.seek(from)) {
+                String bucket = KeyCodec.decodeListingKey(cursor.key().duplicate()).bucket();
+                buckets.add(bucket);
+                from = new byte[Short.BYTES + bucket.length() + 1];
+                cursor.key().duplicate().get(from);
+                from[from.length - 1] = 1;
+            }
+        } catch (MalformedException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+        return buckets;
+    }
+}

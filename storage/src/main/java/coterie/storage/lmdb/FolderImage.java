@@ -1,0 +1,89 @@
+package coterie.storage.lmdb;
+
+import coterie.storage.core.ShardCopy;
+import coterie.storage.table.Table;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+
+/**
+ * All shards of a running node, each as it was at one moment, with all that was synced before.
+ * While it is open, LMDB uses no page twice, so its files grow with each write. One thread opens,
+ * reads and closes it.
+ */
+public final class FolderImage implements AutoCloseable {
+
+    private static final Duration FLUSH_PATIENCE = Duration.ofSeconds(30);
+    private static final Duration PAUSE = Duration.ofMillis(5);
+
+    private final List<LmdbView> views = new ArrayList<>();
+
+    private FolderImage() {}
+
+    static FolderImage of(Path folder, List<LmdbShard> shards) throws IOException {
+        FolderImage image = new FolderImage();
+        try {
+            for (LmdbShard shard : shards) {
+                shard.tables()
+                        .reserveMap(
+                                Math.min(
+                                        folder.toFile().getUsableSpace(),
+                                        Math.max(1L << 36, shard.tables().endBytes())));
+            }
+            List<BooleanSupplier> flushes =
+                    new ArrayList<>(shards.stream().map(shard -> shard.engine().flush()).toList());
+            long deadline = System.nanoTime() + FLUSH_PATIENCE.toNanos();
+            for (flushes.removeIf(BooleanSupplier::getAsBoolean);
+                    !flushes.isEmpty();
+                    flushes.removeIf(BooleanSupplier::getAsBoolean)) {
+                if (System.nanoTime() - deadline > 0) {
+                    throw new IOException(
+                            "a shard cannot store its commit log: its disk is full, or has failed");
+                }
+                LockSupport.parkNanos(PAUSE.toNanos());
+            }
+            for (LmdbShard shard : shards) {
+                shard.tables().imaging().open();
+                image.views.add(shard.tables().imaging());
+            }
+            return image;
+        } catch (IOException | RuntimeException e) {
+            image.close();
+            throw e;
+        }
+    }
+
+    public int shards() {
+        return views.size();
+    }
+
+    /** Whether a shard waits for the image to be closed; whoever reads it is to give up then. */
+    public boolean isInTheWay() {
+        return views.stream().anyMatch(LmdbView::isInTheWay);
+    }
+
+    public void write(int shard, OutputStream out) throws IOException {
+        ShardCopy.write(views.get(shard), out);
+    }
+
+    /** The buckets that have records, or listed cells. */
+    public SortedSet<String> buckets(boolean ofCells) throws IOException {
+        SortedSet<String> buckets = new TreeSet<>();
+        for (LmdbView view : views) {
+            buckets.addAll(ShardCopy.buckets(view, ofCells ? Table.CELL_LISTING : Table.LISTING));
+        }
+        return buckets;
+    }
+
+    @Override
+    public void close() {
+        views.forEach(LmdbView::close);
+    }
+}

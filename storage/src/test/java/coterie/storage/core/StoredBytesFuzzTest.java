@@ -1,0 +1,100 @@
+package coterie.storage.core;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.ring.property.Fuzz;
+import coterie.storage.codec.CellCodec;
+import coterie.storage.codec.HintCodec;
+import coterie.storage.codec.KeyCodec;
+import coterie.storage.codec.MalformedException;
+import coterie.storage.codec.Output;
+import coterie.storage.codec.OwedCodec;
+import coterie.storage.codec.RecordCodec;
+import coterie.storage.codec.TreeCodec;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.HexFormat;
+import java.util.Objects;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Test;
+
+/**
+ * What a disk may give back. Most checksums are made right again, so that the damage gets past
+ * them.
+ */
+class StoredBytesFuzzTest {
+
+    private static final Key KEY = Key.of("bucket", new byte[] {'k', 0});
+    private static final byte[] STATE = new ShardState(1, 2, true, 3, false, 4).encode();
+
+    private static byte[] golden(String name) throws IOException {
+        try (InputStream in =
+                Objects.requireNonNull(RecordCodec.class.getResourceAsStream(name + ".hex"))) {
+            return HexFormat.of()
+                    .parseHex(new String(in.readAllBytes(), UTF_8).replaceAll("#.*|\\s", ""));
+        }
+    }
+
+    private static void fuzz(byte[] sound, Fuzz.Parser<ByteBuffer> parser) {
+        Fuzz.bytes(
+                _ -> sound,
+                bytes -> parser.parse(ByteBuffer.wrap(bytes)),
+                MalformedException.class);
+    }
+
+    private static ByteBuffer sealed(ByteBuffer bytes) {
+        int head = 1 + Integer.BYTES;
+        if (bytes.limit() < head) {
+            return bytes;
+        }
+        CRC32C checksum = new CRC32C();
+        checksum.update(bytes.slice(head, bytes.limit() - head));
+        return bytes.putInt(1, (int) checksum.getValue());
+    }
+
+    @Test
+    void valuesAreReadOrRefused() throws IOException {
+        fuzz(golden("record-1-two-siblings"), bytes -> RecordCodec.decode(sealed(bytes)));
+        fuzz(golden("hint-1"), HintCodec::decode);
+        fuzz(golden("trees-1"), bytes -> TreeCodec.decode(sealed(bytes)));
+        fuzz(CellCodec.encode(STATE), CellCodec::decode);
+        fuzz(STATE, bytes -> ShardState.decode(sealed(bytes)));
+    }
+
+    @Test
+    void keysAreReadOrRefused() {
+        Output hint = new Output();
+        KeyCodec.encodeHintKey(hint, new NodeId("n1"), KEY);
+        byte[] record = KeyCodec.recordKey(new PartitionId(1), KEY);
+        fuzz(hint.toBytes(), KeyCodec::decodeHintKey);
+        fuzz(record, KeyCodec::decodeRecordKey);
+        fuzz(
+                ByteBuffer.allocate(14 + record.length)
+                        .putLong(1)
+                        .putLong(2)
+                        .put(record, 2, record.length - 2)
+                        .array(),
+                HintCodec::decodeRow);
+        fuzz(new byte[] {0, 1, 'b', 0, 'k'}, KeyCodec::decodeListingKey);
+        fuzz(new byte[] {0, 1, 1, 'n', 0}, OwedCodec::decode);
+    }
+
+    @Test
+    void entriesOfTheLogAndBackupsAreReadOrRefused() {
+        String row = "00" + "0002" + "0102" + "00000003" + "010203";
+        String state =
+                HexFormat.of().toHexDigits((short) STATE.length) + HexFormat.of().formatHex(STATE);
+        fuzz(
+                HexFormat.of().parseHex("01" + state + row + row),
+                bytes -> LogEntry.decode(bytes, (_, _, _) -> {}));
+        Fuzz.bytes(
+                _ -> HexFormat.of().parseHex(row + "06000173" + "0000" + state + "ff"),
+                bytes -> ShardCopy.read(new ByteArrayInputStream(bytes), _ -> {}, false),
+                IOException.class);
+    }
+}
