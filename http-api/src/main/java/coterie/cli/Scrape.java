@@ -13,7 +13,8 @@ record Scrape(Map<String, Double> samples) {
 
     private static final Pattern BUCKET =
             Pattern.compile(
-                    "coterie_operation_duration_seconds_bucket.operation=\"(?!status|other|admin)[^\"]*\",le=\"([^\"]*)\".");
+                    "coterie_operation_duration_seconds_bucket"
+                            + ".operation=\"(?!status|other|admin)[^\"]*\",le=\"([^\"]*)\".");
 
     static Scrape of(String text) {
         Map<String, Double> samples = new HashMap<>();

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class BodyReader {
 
     /** Up to here a body's memory is taken at once as announced; beyond, as it arrives. */
-    private static final int TRUSTED_BYTES = 64 * 1024;
+    private static final int TRUSTED_BYTES = 2 * 1024;
 
     /** So much of the body must come within each {@code connections.slow-timeout}. */
     static final int LEAST_PROGRESS_BYTES = 4_096;

@@ -26,9 +26,6 @@ class CrowdTest {
 
     private static final int CROWD = 10_000;
 
-    /** What {@code limits.bytes} allows, and 12 KiB for each connection. */
-    private static final int MOST_HELD_MIB = 64 + CROWD * 12 / 1_024;
-
     private static final String HEAD = "PUT /v1/kv/b/x HTTP/1.1\r\nHost: x\r\n";
 
     @Test
@@ -65,9 +62,7 @@ class CrowdTest {
                     NodeUnderTest.Footprint held = node.footprint();
                     System.out.println(kind.getKey() + ": " + among + " us, " + held);
                     assertThat(among).as(kind.getKey()).isLessThan(3 * usual);
-                    assertThat(held.liveHeapMiB())
-                            .as(kind.getKey())
-                            .isLessThan(before.liveHeapMiB() + MOST_HELD_MIB);
+                    assertThat(held.liveHeapMiB()).as(kind.getKey()).isLessThan(160);
                 } finally {
                     for (Socket one : crowd) {
                         one.close();

@@ -55,8 +55,10 @@ class MixedClusterTest {
                                     false))) {
                 writeThroughAll(cluster, "together", 0, 1, 2);
                 assertNothingNewIsOn(cluster);
+                assertAllIsReadFromAll(cluster, 0, 1, 2);
                 assertThat(cluster.join(3, 0).line()).startsWith("ready ");
                 await("n4 is active", () -> activeMembers(cluster, 2) == 4);
+                writeThroughAll(cluster, "joined", 0, 1, 2, 3);
 
                 restart(cluster, load, 0, null);
                 restart(cluster, load, 1, null);

@@ -26,11 +26,10 @@ final class OpenApi {
                     "connection",
                     "content-type",
                     "content-length",
-                    "x-request-id",
-                    "coterie-explanation");
+                    "x-request-id");
 
     /** Any request may be answered so, which is the operations' {@code default}. */
-    private static final Set<Integer> ANY = Set.of(400, 401, 403, 414, 417, 429, 431, 500);
+    private static final Set<Integer> ANY = Set.of(400, 414, 417, 431, 500);
 
     private OpenApi() {}
 

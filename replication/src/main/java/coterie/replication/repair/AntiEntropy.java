@@ -307,10 +307,9 @@ public final class AntiEntropy {
         if (!epoch.equals(shard.epoch())) {
             shard.happened(Event.EXCHANGE_FAILED);
         } else if (result.ending() == Exchange.Ending.VERIFIED) {
-            Partnership partnership = partnership(pair);
-            partnership.verified = result;
-            long tookNanos = shard.environment().nanos() - result.askedAtNanos();
-            partnership.verifiedAtMillis = shard.environment().wallMillis() - tookNanos / 1_000_000;
+            long ageMillis = (shard.environment().nanos() - result.askedAtNanos()) / 1_000_000;
+            partnership(pair).verified = result;
+            partnership(pair).verifiedAtMillis = shard.environment().wallMillis() - ageMillis;
             shard.happened(Event.EXCHANGE_VERIFIED);
             settle(pair, result.commit());
         } else {
