@@ -71,12 +71,12 @@ class SoakTest {
             throws InterruptedException {
         int node = random.nextInt(1, NODES);
         Duration lasts = Duration.ofMillis(random.nextLong(200, 14_000));
-        switch (random.nextInt(3)) {
+        return switch (random.nextInt(3)) {
             case 0 -> {
                 cluster.kill(node);
                 Thread.sleep(lasts);
                 cluster.start(node);
-                return "kills";
+                yield "kills";
             }
             case 1 -> {
                 NodeUnderTest paused =
@@ -84,14 +84,14 @@ class SoakTest {
                 paused.pause();
                 Thread.sleep(lasts);
                 paused.resume();
-                return "pauses";
+                yield "pauses";
             }
             default -> {
                 cluster.cutAfter(node);
                 Thread.sleep(lasts);
                 cluster.heal();
-                return "cuts";
+                yield "cuts";
             }
-        }
+        };
     }
 }
