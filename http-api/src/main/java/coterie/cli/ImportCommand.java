@@ -114,9 +114,7 @@ final class ImportCommand implements Subcommand {
         }
         if (Thread.interrupted()) {
             // The writers drop the lines that they have not begun.
-            failed(
-                    Long.MAX_VALUE,
-                    new ProblemException("interrupted: not all lines of " + file + " are stored"));
+            failed(Long.MAX_VALUE, interrupted());
         }
         Failed failed = failure.get();
         System.err.println(summary());
@@ -212,10 +210,17 @@ final class ImportCommand implements Subcommand {
         } catch (UnreachableException e) {
             failed(
                     place,
-                    new UnreachableException(e.getMessage() + " (line " + line.number() + ")", e));
+                    Thread.currentThread().isInterrupted()
+                            ? interrupted()
+                            : new UnreachableException(
+                                    e.getMessage() + " (line " + line.number() + ")", e));
         } catch (RuntimeException e) {
             failed(place, e);
         }
+    }
+
+    private ProblemException interrupted() {
+        return new ProblemException("interrupted: not all lines of " + file + " are stored");
     }
 
     private String summary() {

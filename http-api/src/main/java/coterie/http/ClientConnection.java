@@ -43,7 +43,7 @@ final class ClientConnection {
         this.slowTimeout = slowTimeout;
 
         this.cutOff = cutOff;
-        this.heads = new HeldHeads(channel, share.bytesIn(), slowTimeout, this::cutOff);
+        this.heads = new HeldHeads(channel, share.heads(), slowTimeout, this::cutOff);
     }
 
     void attach() {

@@ -20,9 +20,16 @@ final class Clients {
      */
     private static final int MOST_SURPLUS = 64;
 
-    /** What one address holds, or all. */
+    /**
+     * What one address holds, or all. Heads count apart, or requests sent ahead would leave their
+     * bodies no room.
+     */
     record Share(
-            Allowance connections, Allowance requests, Allowance bytesIn, Allowance bytesOut) {}
+            Allowance connections,
+            Allowance requests,
+            Allowance heads,
+            Allowance bytesIn,
+            Allowance bytesOut) {}
 
     private record Account(Share share, int connections) {}
 
@@ -43,6 +50,7 @@ final class Clients {
                 new Share(
                         new Allowance("connections", limits.connections()),
                         new Allowance("requests", limits.requests()),
+                        new Allowance("bytes of heads", limits.bytes()),
                         new Allowance(
                                 "bytes of request bodies", Math.max(valueBytes, limits.bytes())),
                         new Allowance("bytes of answers", limits.bytes()));
@@ -52,7 +60,10 @@ final class Clients {
         Gauge.builder(
                         "coterie.http.held.bytes",
                         all,
-                        held -> held.bytesIn().used() + held.bytesOut().used())
+                        held ->
+                                held.heads().used()
+                                        + held.bytesIn().used()
+                                        + held.bytesOut().used())
                 .description("Bytes of requests and answers in flight")
                 .register(registry);
         this.cutOff =
@@ -107,6 +118,7 @@ final class Clients {
         return new Share(
                 all.connections().part(percent, 1),
                 all.requests().part(percent, 1),
+                all.heads().part(percent, 1),
                 all.bytesIn().part(percent, valueBytes),
                 all.bytesOut().part(percent, 1));
     }

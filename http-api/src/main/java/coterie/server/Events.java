@@ -121,6 +121,10 @@ final class Events implements EventListener {
                         statistics.refusedHandshakes().values().stream()
                                 .mapToLong(Long::longValue)
                                 .sum());
+        showConnections(transport, registry);
+    }
+
+    private static void showConnections(PeerTransport transport, MeterRegistry registry) {
         Gauge.builder(
                         "coterie.peers.unreachable",
                         transport,

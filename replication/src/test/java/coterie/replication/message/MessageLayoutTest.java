@@ -89,6 +89,10 @@ class MessageLayoutTest {
         assertLayout(
                 new Request.Replicate(ID, EPOCH, KEY, new SharedRecord(SIBLINGS, 3), N2, 2_000),
                 "02" + HEAD + KEY_BYTES + "03" + "000007d0" + "01" + "026e32" + SIBLINGS_BYTES);
+    }
+
+    @Test
+    void layOutForwardedAndFurtherRequests() {
         assertLayout(
                 new Request.ForwardWrite(
                         ID,

@@ -12,8 +12,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
-import java.nio.channels.Channels;
-import java.nio.channels.WritableByteChannel;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -45,7 +43,7 @@ public final class ShardCopy {
     /** Writes all that an open view shows. */
     public static void write(SortedTables.View view, OutputStream stream) throws IOException {
         DataOutputStream out = new DataOutputStream(new BufferedOutputStream(stream));
-        WritableByteChannel bytes = Channels.newChannel(out);
+        byte[] piece = new byte[8_192];
         for (Table table : Table.values()) {
             try (SortedTables.Cursor cursor = view.cursor(table)) {
                 for (boolean found = cursor.seek(new byte[1]); found; found = cursor.next()) {
@@ -53,14 +51,22 @@ public final class ShardCopy {
                     ByteBuffer value = cursor.value();
                     out.writeByte(table.number());
                     out.writeShort(key.remaining());
-                    bytes.write(key);
+                    copy(key, piece, out);
                     out.writeInt(value.remaining());
-                    bytes.write(value);
+                    copy(value, piece, out);
                 }
             }
         }
         out.writeByte(END);
         out.flush();
+    }
+
+    private static void copy(ByteBuffer from, byte[] piece, OutputStream out) throws IOException {
+        while (from.hasRemaining()) {
+            int length = Math.min(piece.length, from.remaining());
+            from.get(piece, 0, length);
+            out.write(piece, 0, length);
+        }
     }
 
     /**
