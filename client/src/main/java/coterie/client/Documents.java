@@ -55,6 +55,10 @@ final class Documents {
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
+        } catch (IllegalArgumentException | UnsupportedOperationException e) {
+            throw new UncheckedIOException(
+                    new IOException(
+                            "a value's charset cannot be written here: " + e.getMessage(), e));
         }
         return entries;
     }

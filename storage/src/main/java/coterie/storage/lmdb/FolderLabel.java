@@ -54,12 +54,14 @@ record FolderLabel(
      * @throws FolderRefusedException if it is damaged, or newer than this program
      */
     static FolderLabel read(Path folder) throws IOException {
-        List<String> lines =
-                new String(
-                                Files.readAllBytes(folder.resolve(FILE_NAME)),
-                                StandardCharsets.ISO_8859_1)
+        return parse(
+                folder,
+                Files.readString(folder.resolve(FILE_NAME), StandardCharsets.ISO_8859_1)
                         .lines()
-                        .toList();
+                        .toList());
+    }
+
+    static FolderLabel parse(Path folder, List<String> lines) throws IOException {
         if (lines.size() < 2
                 || !lines.getFirst().equals(TITLE)
                 || !lines.getLast().equals(checksum(lines))) {
@@ -121,7 +123,7 @@ record FolderLabel(
     }
 
     /** The last line: a checksum of all others, whatever they may be in formats to come. */
-    private static String checksum(List<String> lines) {
+    static String checksum(List<String> lines) {
         CRC32C crc = new CRC32C();
         for (String line : lines) {
             if (!line.startsWith("checksum ")) {

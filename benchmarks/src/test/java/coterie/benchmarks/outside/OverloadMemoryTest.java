@@ -1,0 +1,113 @@
+package coterie.benchmarks.outside;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.benchmarks.load.KeyDistribution;
+import coterie.benchmarks.load.Mix;
+import coterie.benchmarks.load.Progress;
+import coterie.benchmarks.load.QuickLauncher;
+import coterie.benchmarks.load.RateProfile;
+import coterie.benchmarks.load.ServeProcesses;
+import coterie.benchmarks.load.Tally;
+import coterie.benchmarks.load.Variant;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.Writer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Three nodes with heaps of 256 MiB, of which 4,096 clients ask three times what they bear. */
+@Tag("long")
+class OverloadMemoryTest {
+    private static final int KEYS = 5_000;
+    private static final int SAMPLES = 8;
+    private static final Duration BETWEEN_SAMPLES = Duration.ofSeconds(6);
+
+    @Test
+    void memoryStaysFlatAndRequestsAreStillServed() throws Exception {
+        Ground ground =
+                new Ground(
+                        QuickLauncher.words(),
+                        Scale.SHORT,
+                        KeyDistribution.Name.uniform,
+                        1,
+                        new Progress(new PrintWriter(Writer.nullWriter())));
+        try (ServeProcesses cluster = ServeProcesses.start(ground.nodes());
+                ScheduledExecutorService sampler = Executors.newSingleThreadScheduledExecutor()) {
+            Ground.Case load =
+                    ground.load(
+                                    cluster.subject(),
+                                    "b",
+                                    KEYS,
+                                    Ground.VALUE_BYTES,
+                                    ground.closed("peak", Mix.A, 2, 2))
+                            .loaded();
+            double peak = ground.rows(List.of(load)).getFirst().perSecond();
+            long node = cluster.subject().processes().pids().getFirst();
+            List<Future<Long>> samples = new ArrayList<>();
+            for (int i = 1; i <= SAMPLES; i++) {
+                samples.add(
+                        sampler.schedule(
+                                () -> liveHeapMiB(node),
+                                i * BETWEEN_SAMPLES.toSeconds(),
+                                TimeUnit.SECONDS));
+            }
+            Variant crowd =
+                    new Variant(
+                            "crowd", Mix.A, ground.distribution(), 4_096, 0, Ground.quorums(2, 2));
+            RateProfile threefold =
+                    new RateProfile(
+                            List.of(
+                                    new RateProfile.Step(
+                                            BETWEEN_SAMPLES.multipliedBy(SAMPLES + 1), 3 * peak)),
+                            Duration.ofMillis(100));
+
+            List<Tally> tallies =
+                    load.bench().follow(load.with(crowd).trial(), threefold, BETWEEN_SAMPLES);
+
+            List<Long> heaps = new ArrayList<>();
+            for (Future<Long> sample : samples) {
+                heaps.add(sample.get());
+            }
+            List<Long> served =
+                    tallies.stream()
+                            .map(tally -> tally.succeeded() / BETWEEN_SAMPLES.toSeconds())
+                            .toList();
+            System.out.println(
+                    "peak "
+                            + (long) peak
+                            + "/s, served "
+                            + served
+                            + ", live heap "
+                            + heaps
+                            + " MiB");
+            ground.checkNodes(load);
+            assertThat(tallies).allMatch(tally -> tally.failed() > 0);
+            assertThat(served).allMatch(perSecond -> perSecond > peak / 4);
+            assertThat(heaps).allMatch(heap -> heap < 160);
+            // Records that wait for LMDB come and go, so the least of each half is compared.
+            assertThat(Collections.min(heaps.subList(SAMPLES / 2, SAMPLES)))
+                    .isLessThan(Collections.min(heaps.subList(0, SAMPLES / 2)) + 16);
+        }
+    }
+
+    private static long liveHeapMiB(long pid) throws IOException {
+        Process jcmd =
+                new ProcessBuilder(
+                                System.getProperty("java.home") + "/bin/jcmd",
+                                "" + pid,
+                                "GC.class_histogram")
+                        .start();
+        String total = new String(jcmd.getInputStream().readAllBytes(), UTF_8).strip();
+        return Long.parseLong(total.substring(total.lastIndexOf(' ') + 1)) >> 20;
+    }
+}

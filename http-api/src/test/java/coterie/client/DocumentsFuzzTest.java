@@ -1,0 +1,21 @@
+package coterie.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import coterie.ring.property.Fuzz;
+import java.io.UncheckedIOException;
+import org.junit.jupiter.api.Test;
+
+/** It stands in this module, since the client's own is built for Java 17 and the fuzzer is not. */
+class DocumentsFuzzTest {
+    @Test
+    void aNodesAnswerIsReadOrRefused() {
+        String sound =
+                "{'siblings':[{'version':'1','json': [1] },{'base64':'AA=='}, "
+                        + "{'contentType':'text/x;charset=latin1','text':'x'}]}";
+        Fuzz.bytes(
+                _ -> sound.replace("'", "\"").getBytes(UTF_8),
+                Documents::entries,
+                UncheckedIOException.class);
+    }
+}

@@ -1,0 +1,29 @@
+package coterie.server;
+
+import coterie.consensus.Bytes;
+import coterie.consensus.Snapshot;
+import coterie.consensus.Voters;
+import coterie.replication.agreed.HostPort;
+import coterie.replication.paxos.PaxosLog;
+import coterie.ring.NodeId;
+import coterie.ring.property.Fuzz;
+import coterie.storage.codec.MalformedException;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+class AgreementFileFuzzTest {
+    @Test
+    void itIsReadOrRefused() {
+        NodeId node = new NodeId("n1");
+        Snapshot log = Snapshot.founding(Voters.founding(List.of(node)), Bytes.copyOf(new byte[3]));
+        byte[] sound =
+                AgreementFile.encode(
+                        new AgreementFile.Content(
+                                new TreeMap<>(Map.of(node, new HostPort("::1", 1))),
+                                PaxosLog.begin(log, new SplittableRandom(1))));
+        Fuzz.bytes(_ -> sound, AgreementFile::decode, MalformedException.class);
+    }
+}
