@@ -18,6 +18,7 @@ import coterie.benchmarks.load.Subject;
 import coterie.benchmarks.load.Variant;
 import coterie.benchmarks.load.VariantOptions;
 import coterie.benchmarks.outside.OutsideCommand;
+import coterie.benchmarks.outside.PeersCommand;
 import coterie.benchmarks.parts.PartsCommand;
 import coterie.benchmarks.prices.PricesCommand;
 import coterie.benchmarks.prices.StalenessCommand;
@@ -54,6 +55,7 @@ import picocli.CommandLine.Spec;
             StalenessCommand.class,
             PartsCommand.class,
             OutsideCommand.class,
+            PeersCommand.class,
             GrowthCommand.class,
             ReportCommand.class
         },

@@ -34,6 +34,11 @@ public final class Bench {
         this.progress = progress;
     }
 
+    /** The same with runs of another length. */
+    public Bench lasting(Duration warmup, Duration measured) {
+        return new Bench(plan.lasting(warmup, measured), progress);
+    }
+
     /** Gives every key a value; false if some could not be loaded. */
     public boolean load(Trial trial) throws InterruptedException {
         return load(trial, trial.contexts().loading(plan.valueBytes(), false));

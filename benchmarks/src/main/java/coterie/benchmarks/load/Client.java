@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.Selector;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -17,9 +18,12 @@ final class Client {
      * Where requests go, and how they look there.
      *
      * @param endpoints the nodes
-     * @param encoders an encoder for each, shared by the clients of a loop
+     * @param conversations begins one for each new connection
      */
-    record Targets(List<Endpoint> endpoints, List<RequestEncoder> encoders, Routing routing) {}
+    record Targets(
+            List<Endpoint> endpoints,
+            Function<Endpoint, Protocol.Conversation> conversations,
+            Routing routing) {}
 
     private final Workload workload;
     private final Targets targets;
@@ -43,7 +47,9 @@ final class Client {
         this.home = home;
         this.random = random;
         this.request = ByteBuffer.allocate(RequestEncoder.MAX_HEAD_BYTES + valueBytes);
-        targets.endpoints().forEach(endpoint -> connections.add(new Connection(endpoint, this)));
+        targets.endpoints()
+                .forEach(endpoint ->
+                        connections.add(new Connection(endpoint, this, targets.conversations())));
     }
 
     /** Decides on the next operation, unless there is none left; {@link #send} follows. */
@@ -63,10 +69,10 @@ final class Client {
         this.sentNanos = now;
         Operation prepared = operation();
         int endpoint = targets.routing().endpointFor(prepared.key(), home, random);
-        targets.encoders().get(endpoint).encode(prepared, request);
+
         Connection connection = connections.get(endpoint);
         busy = connection;
-        connection.send(request, selector);
+        connection.send(prepared, request, selector);
     }
 
     /**

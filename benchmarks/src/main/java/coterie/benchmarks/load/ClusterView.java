@@ -124,6 +124,13 @@ public final class ClusterView implements AutoCloseable {
                                 .POST(HttpRequest.BodyPublishers.noBody()));
     }
 
+    void put(Endpoint endpoint, String path, String body) throws IOException, InterruptedException {
+        JsonNode _ =
+                document(
+                        HttpRequest.newBuilder(endpoint.resolve(path))
+                                .PUT(HttpRequest.BodyPublishers.ofString(body)));
+    }
+
     private JsonNode document(HttpRequest.Builder builder)
             throws IOException, InterruptedException {
         HttpRequest request = builder.timeout(TIMEOUT).build();

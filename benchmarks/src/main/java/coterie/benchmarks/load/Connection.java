@@ -7,6 +7,8 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
+import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 final class Connection {
     private final Endpoint endpoint;
     private final Client client;
-    private final ResponseParser parser = new ResponseParser();
+    private final Function<Endpoint, Protocol.Conversation> conversations;
+    private Protocol.@Nullable Conversation conversation;
     private @Nullable SocketChannel channel;
     private @Nullable SelectionKey key;
     private @Nullable ByteBuffer request;
@@ -24,7 +27,11 @@ final class Connection {
     /**
      * A connection of the client, not opened yet; the selector's keys have it as their attachment.
      */
-    Connection(Endpoint endpoint, Client client) {
+    Connection(
+            Endpoint endpoint,
+            Client client,
+            Function<Endpoint, Protocol.Conversation> conversations) {
+        this.conversations = conversations;
         this.endpoint = endpoint;
         this.client = client;
     }
@@ -38,11 +45,13 @@ final class Connection {
      *
      * @throws IOException if that is known at once to be impossible; the connection is closed then
      */
-    void send(ByteBuffer request, Selector selector) throws IOException {
+    void send(Operation operation, ByteBuffer request, Selector selector) throws IOException {
         this.request = request;
-        parser.reset();
+
         try {
             SocketChannel open = channel == null ? open(selector) : channel;
+            Objects.requireNonNull(conversation).encode(operation, request.clear());
+            request.flip();
             if (open.isConnected()) {
                 write(open);
             }
@@ -96,9 +105,9 @@ final class Connection {
     private SocketChannel open(Selector selector) throws IOException {
         SocketChannel opened = SocketChannel.open();
         channel = opened;
-        opened.configureBlocking(false);
+        conversation = conversations.apply(endpoint);
         opened.setOption(StandardSocketOptions.TCP_NODELAY, true);
-        boolean connected = opened.connect(endpoint.address());
+        boolean connected = conversation.connect(opened, endpoint.address());
         key =
                 opened.register(
                         selector, connected ? SelectionKey.OP_READ : SelectionKey.OP_CONNECT, this);
@@ -129,22 +138,17 @@ final class Connection {
         if (count == 0) {
             return null;
         }
-        if (request == null || feed(input, count) < count) {
+        if (request == null || conversation == null) {
             throw new MalformedResponse("bytes that no request asked for");
         }
-        if (!parser.complete()) {
+        Answer answer = conversation.decode(input.flip());
+        if (answer == null) {
             return null;
         }
         request = null;
-        Answer answer = parser.answer();
-        if (parser.closes()) {
+        if (conversation.isOver()) {
             close();
         }
         return answer;
-    }
-
-    private int feed(ByteBuffer input, int count) throws MalformedResponse {
-        int start = input.arrayOffset();
-        return parser.feed(input.array(), start, start + count) - start;
     }
 }

@@ -34,7 +34,7 @@ public record Endpoint(String host, int port) {
         return "an address must be http://HOST:PORT, not " + url;
     }
 
-    InetSocketAddress address() {
+    public InetSocketAddress address() {
         return new InetSocketAddress(host, port);
     }
 

@@ -157,18 +157,14 @@ final class LoadRun {
             Arrivals arrivals,
             Window window,
             Tallies tallies) {
-        List<RequestEncoder> encoders =
-                subject.endpoints().stream()
-                        .map(endpoint ->
-                                new RequestEncoder(
-                                        endpoint,
-                                        plan.bucket(),
-                                        variant.quorums(),
-                                        plan.valueBytes(),
-                                        random.split()))
-                        .toList();
+        Values values = new Values(plan.valueBytes(), random.split());
         Client.Targets targets =
-                new Client.Targets(subject.endpoints(), encoders, subject.routing());
+                new Client.Targets(
+                        subject.endpoints(),
+                        endpoint ->
+                                subject.protocol()
+                                        .begin(endpoint, plan.bucket(), variant.quorums(), values),
+                        subject.routing());
         List<Client> clients = new ArrayList<>();
         for (int client = thread; client < variant.clients(); client += plan.threads()) {
             Workload workload = workloads.apply(client);

@@ -4,7 +4,7 @@ import java.util.random.RandomGenerator;
 
 /**
  * Which share of the operations reads, after the core workloads of YCSB (Cooper et al.,
- * "Benchmarking Cloud Serving Systems with YCSB", SoCC 2010) and one that only writes.
+ * "Benchmarking Cloud Serving Systems with YCSB", SoCC 2010) and two more.
  */
 public enum Mix {
     /** Update heavy: half reads, half writes. */
@@ -14,7 +14,9 @@ public enum Mix {
     /** Read only. */
     C(1.00),
     /** Write only. */
-    W(0.00);
+    W(0.00),
+    /** Merging: each read is followed by a write of its key, with the context that was read. */
+    M(1.00);
 
     private final double readShare;
 

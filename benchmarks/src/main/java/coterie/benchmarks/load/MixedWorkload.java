@@ -1,6 +1,7 @@
 package coterie.benchmarks.load;
 
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and writes drawn at random without end, each write with the last context that the client
@@ -11,6 +12,7 @@ final class MixedWorkload implements Workload {
     private final KeyDistribution keys;
     private final HeldContexts contexts;
     private final RandomGenerator random;
+    private @Nullable Operation merge;
 
     MixedWorkload(Mix mix, KeyDistribution keys, HeldContexts contexts, RandomGenerator random) {
         this.mix = mix;
@@ -21,6 +23,11 @@ final class MixedWorkload implements Workload {
 
     @Override
     public Operation next() {
+        Operation due = merge;
+        if (due != null) {
+            merge = null;
+            return due;
+        }
         int key = keys.next(random);
         return switch (mix.draw(random)) {
             case READ -> Operation.read(key);
@@ -30,6 +37,11 @@ final class MixedWorkload implements Workload {
 
     @Override
     public void answered(Operation operation, Answer answer) {
+        if (mix == Mix.M
+                && operation.kind() == Operation.Kind.READ
+                && (answer.ok() || answer.absent())) {
+            merge = Operation.write(operation.key(), answer.context());
+        }
         if (answer.context() != null) {
             contexts.remember(operation.key(), answer.context());
         }

@@ -2,17 +2,11 @@ package coterie.benchmarks.load;
 
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.net.BindException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -24,13 +18,6 @@ import java.util.stream.IntStream;
  * <p>Used by one thread.
  */
 public final class ServeProcesses implements AutoCloseable {
-    private static final long END_SECONDS = 20;
-
-    /** Where ports are sought: below those that Linux gives to outgoing connections. */
-    private static final int LEAST_PORT = 20_000;
-
-    private static final int MOST_PORT = 30_000;
-
     /**
      * How the nodes are started.
      *
@@ -63,15 +50,13 @@ public final class ServeProcesses implements AutoCloseable {
     private final Path folder;
     private final List<Integer> ports;
 
-    /** Read by the hook, too. */
-    private final List<Process> processes = new CopyOnWriteArrayList<>();
-
-    private final Thread hook = new Thread(this::killAll, "end-nodes");
+    private final Processes processes;
 
     private ServeProcesses(Start start) throws IOException {
         this.start = start;
-        this.ports = freePorts(2 * start.nodes());
-        this.folder = Files.createTempDirectory("coterie-bench-");
+        this.ports = Processes.freePorts(2 * start.nodes());
+        this.processes = new Processes();
+        this.folder = processes.folder();
     }
 
     /**
@@ -81,7 +66,7 @@ public final class ServeProcesses implements AutoCloseable {
      */
     public static ServeProcesses start(Start start) throws IOException {
         ServeProcesses cluster = new ServeProcesses(start);
-        Runtime.getRuntime().addShutdownHook(cluster.hook);
+
         try {
             cluster.startAll(start.flags());
             return cluster;
@@ -98,7 +83,7 @@ public final class ServeProcesses implements AutoCloseable {
      * @throws IOException if one does not serve
      */
     public void restart(List<String> flags) throws IOException {
-        stopAll();
+        processes.stopAll();
         startAll(flags);
     }
 
@@ -118,10 +103,9 @@ public final class ServeProcesses implements AutoCloseable {
                             "--peer=127.0.0.1:" + peerPort(node),
                             "--cluster=" + founders));
             command.addAll(flags);
-            processes.add(
+            processes.start(
                     new ProcessBuilder(command)
-                            .redirectError(ProcessBuilder.Redirect.appendTo(log(node).toFile()))
-                            .start());
+                            .redirectError(ProcessBuilder.Redirect.appendTo(log(node).toFile())));
         }
         for (int node = 0; node < start.nodes(); node++) {
             awaitReady(node);
@@ -129,14 +113,14 @@ public final class ServeProcesses implements AutoCloseable {
     }
 
     private void awaitReady(int node) throws IOException {
-        BufferedReader output = processes.get(node).inputReader(StandardCharsets.UTF_8);
+        BufferedReader output = processes.all().get(node).inputReader(StandardCharsets.UTF_8);
         for (String line = output.readLine(); line != null; line = output.readLine()) {
             if (line.startsWith("ready ")) {
                 return;
             }
         }
         String said = Files.readString(log(node), StandardCharsets.UTF_8).strip();
-        String status = "with status " + processes.get(node).onExit().join().exitValue();
+        String status = "with status " + processes.all().get(node).onExit().join().exitValue();
         throw new IOException("node " + id(node) + " has ended " + status + ": " + said);
     }
 
@@ -151,11 +135,7 @@ public final class ServeProcesses implements AutoCloseable {
                 ports.subList(0, nodes).stream()
                         .map(port -> new Endpoint("127.0.0.1", port))
                         .toList();
-        return new Subject(
-                endpoints,
-                new Routing.Spread(nodes),
-                new CpuTime(
-                        processes.stream().filter(Process::isAlive).map(Process::pid).toList()));
+        return new Subject(endpoints, new Routing.Spread(nodes), processes.cpuTime());
     }
 
     /**
@@ -182,9 +162,18 @@ public final class ServeProcesses implements AutoCloseable {
         }
     }
 
+    /** Sets a bucket's properties, given in JSON. */
+    public void setBucket(String bucket, String properties)
+            throws IOException, InterruptedException {
+        List<Endpoint> endpoints = subject().endpoints();
+        try (ClusterView view = new ClusterView(endpoints)) {
+            view.put(endpoints.getFirst(), "/v1/buckets/" + bucket, properties);
+        }
+    }
+
     /** Ends one node as {@code kill -9} would. */
     public void kill(int node) throws InterruptedException {
-        int _ = processes.get(node).destroyForcibly().waitFor();
+        int _ = processes.all().get(node).destroyForcibly().waitFor();
     }
 
     /** Bytes that the nodes' data take on the disk, all nodes together; holes in files are none. */
@@ -211,64 +200,8 @@ public final class ServeProcesses implements AutoCloseable {
         return folder.resolve(id(node) + ".log");
     }
 
-    private void stopAll() {
-        processes.forEach(Process::destroy);
-        for (Process process : processes) {
-            try {
-                if (process.waitFor(END_SECONDS, TimeUnit.SECONDS)) {
-                    continue;
-                }
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
-            process.destroyForcibly().onExit().join();
-        }
-        processes.clear();
-    }
-
-    private void killAll() {
-        List<Process> running = List.copyOf(processes);
-        running.forEach(Process::destroyForcibly);
-        running.forEach(process -> process.onExit().join());
-        try {
-            DevProcess.delete(folder);
-        } catch (IOException e) {
-            // The program ends: a temporary folder that cannot be deleted is the system's.
-        }
-    }
-
-    /** Free at this moment, in no order. */
-    private static List<Integer> freePorts(int count) throws IOException {
-        List<Integer> candidates =
-                IntStream.range(LEAST_PORT, MOST_PORT).boxed().collect(Collectors.toList());
-        Collections.shuffle(candidates);
-        List<Integer> free = new ArrayList<>();
-        for (int candidate : candidates) {
-            if (free.size() < count && isFree(candidate)) {
-                free.add(candidate);
-            }
-        }
-        if (free.size() < count) {
-            throw new BindException("no " + count + " free ports");
-        }
-        return free;
-    }
-
-    private static boolean isFree(int port) throws IOException {
-        try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-            return socket.isBound();
-        } catch (BindException taken) {
-            return false;
-        }
-    }
-
     @Override
-    public void close() throws IOException {
-        killAll();
-        try {
-            Runtime.getRuntime().removeShutdownHook(hook);
-        } catch (IllegalStateException e) {
-            // The program ends already.
-        }
+    public void close() {
+        processes.close();
     }
 }

@@ -11,6 +11,7 @@ public final class VariantOptions {
             defaultValue = "A",
             description =
                     "A: half reads, half writes. B: 95 %% reads. C: reads alone. W: writes alone."
+                            + " M: each read is followed by a write that merges what it found."
                             + " Default: ${DEFAULT-VALUE}.")
     private Mix mix = Mix.A;
 

@@ -52,18 +52,6 @@ public final class OutsideCommand implements Callable<Integer> {
             description = "${COMPLETION-CANDIDATES}. Default: all.")
     private List<Part> only = List.of();
 
-    @Option(names = "--short", description = "Fewer keys, shorter runs, fewer rates.")
-    private boolean isShort;
-
-    @Option(names = "--tiny", hidden = true, description = "Only to see that it works.")
-    private boolean isTiny;
-
-    @Option(
-            names = "--runs",
-            paramLabel = "COUNT",
-            description = "Of each case; medians are shown. Default: 3.")
-    private @Nullable Integer runs;
-
     @Option(
             names = "--keys",
             split = ",",
@@ -72,29 +60,7 @@ public final class OutsideCommand implements Callable<Integer> {
                     "Numbers of keys that are compared. Default: 100000,5000000, or 50000,300000 with --short.")
     private List<Integer> keys = List.of();
 
-    @Option(
-            names = "--distribution",
-            defaultValue = "zipfian",
-            description =
-                    "How often which key, but for the numbers of keys and the overloads: ${COMPLETION-CANDIDATES}."
-                            + " Default: ${DEFAULT-VALUE}.")
-    private KeyDistribution.Name distribution = KeyDistribution.Name.zipfian;
-
-    @Option(
-            names = "--seed",
-            paramLabel = "NUMBER",
-            defaultValue = "1",
-            description = "The seed of the random choice of keys. Default: 1.")
-    private long seed;
-
-    @Option(
-            names = "--launcher",
-            split = ",",
-            paramLabel = "WORD",
-            defaultValue = "./coterie",
-            description = "The command that runs Coterie, its words separated by commas.")
-    private List<String> launcher = List.of();
-
+    @Mixin private final GroundOptions options = new GroundOptions();
     @Mixin private final TableOptions tables = new TableOptions();
 
     /** Made by the command line. */
@@ -118,7 +84,7 @@ public final class OutsideCommand implements Callable<Integer> {
     }
 
     private List<Section> measure(Progress progress) throws IOException, InterruptedException {
-        Ground ground = new Ground(launcher, scale(), distribution, seed, progress);
+        Ground ground = options.ground(scale(), progress);
         List<Section> sections = new ArrayList<>();
         if (asks(Part.sizes)) {
             sections.add(new Sizes(ground).measure());
@@ -159,11 +125,7 @@ public final class OutsideCommand implements Callable<Integer> {
     }
 
     private Scale scale() {
-        Scale scale = isTiny ? Scale.TINY : isShort ? Scale.SHORT : Scale.FULL;
-        Integer givenRuns = runs;
-        if (givenRuns != null) {
-            scale = scale.withRuns(givenRuns);
-        }
+        Scale scale = options.scale();
         if (!keys.isEmpty() && keys.size() != 2) {
             throw new IllegalArgumentException("--keys takes two numbers, not " + keys.size());
         }

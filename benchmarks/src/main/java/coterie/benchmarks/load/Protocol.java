@@ -1,0 +1,45 @@
+package coterie.benchmarks.load;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a server speaks. All are asked by the same loop, so that no comparison is one of their
+ * client libraries.
+ */
+public interface Protocol {
+    /** Coterie's. */
+    Protocol HTTP =
+            (endpoint, bucket, quorums, values) ->
+                    new HttpConversation(new RequestEncoder(endpoint, bucket, quorums, values));
+
+    /** What is said on a new connection. */
+    Conversation begin(Endpoint endpoint, String bucket, Quorums quorums, Values values);
+
+    /** The requests and answers of one connection, one at a time. */
+    interface Conversation {
+        /**
+         * Begins to connect, and leaves the channel non-blocking; returns whether it is connected
+         * already.
+         */
+        default boolean connect(SocketChannel channel, InetSocketAddress address)
+                throws IOException {
+            channel.configureBlocking(false);
+            return channel.connect(address);
+        }
+
+        /** Puts a request into the empty buffer. */
+        void encode(Operation operation, ByteBuffer request);
+
+        /** Takes all that has come, and returns the answer once it is whole. */
+        @Nullable Answer decode(ByteBuffer input) throws IOException;
+
+        /** Whether the server closes the connection after its last answer. */
+        default boolean isOver() {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,182 @@
+package coterie.benchmarks.outside;
+
+import coterie.benchmarks.load.Bench;
+import coterie.benchmarks.load.KeyDistribution;
+import coterie.benchmarks.load.Mix;
+import coterie.benchmarks.load.Quorums;
+import coterie.benchmarks.load.RunResult;
+import coterie.benchmarks.load.Subject;
+import coterie.benchmarks.load.Tally;
+import coterie.benchmarks.load.Variant;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+
+/** Coterie and other stores under the same loads, in turns. */
+final class Comparison {
+    /** The bucket in which the last write wins, as it does in the other stores. */
+    static final String BUCKET = "last";
+
+    private static final String COTERIE = "Coterie";
+    private static final double TAIL_SHARE = .6;
+
+    private final Ground ground;
+    private final Ground.Case coterie;
+    private final Ground.Case siblings;
+    private final List<Ground.Case> stores = new ArrayList<>();
+
+    /** Loads the keys into each store, and warms it up. */
+    Comparison(Ground ground, Subject own, Map<String, Subject> peers)
+            throws IOException, InterruptedException {
+        this.ground = ground;
+        coterie = load(COTERIE, own, BUCKET).loaded();
+        siblings = load("Coterie, siblings kept", own, "siblings").loaded();
+        stores.add(coterie);
+        for (Map.Entry<String, Subject> peer : peers.entrySet()) {
+            stores.add(load(peer.getKey(), peer.getValue(), BUCKET).loaded());
+        }
+        for (Ground.Case store : stores) {
+            ground.heat(store);
+        }
+    }
+
+    private Ground.Case load(String name, Subject subject, String bucket) {
+        return ground.load(
+                subject,
+                bucket,
+                ground.scale().keys(Ground.VALUE_BYTES),
+                Ground.VALUE_BYTES,
+                strict(name, Mix.A, 2));
+    }
+
+    private Variant strict(String name, Mix mix, int r) {
+        Variant sloppy = ground.closed(name, mix, r, 2);
+        return new Variant(
+                name,
+                mix,
+                sloppy.distribution(),
+                sloppy.clients(),
+                0,
+                sloppy.quorums().with(Quorums.Setting.quorum, "strict"));
+    }
+
+    private List<Ground.Case> under(Mix mix, List<Ground.Case> cases) {
+        return cases.stream().map(one -> one.with(strict(one.name(), mix, 2))).toList();
+    }
+
+    List<Section> measure(Subject bare) throws IOException, InterruptedException {
+        Section writes = compared("writes", "Writes alone", under(Mix.W, stores));
+        Section mixed = compared("mixed", "Half reads, half writes", stores);
+        Section tail = tail(mixed.rows().getFirst().perSecond());
+        Section reads = compared("reads", "Reads alone", under(Mix.C, stores));
+        Section single =
+                compared(
+                        "bare",
+                        "Reads at R = 1, and a Vert.x server that answers a constant",
+                        List.of(
+                                coterie.with(strict(COTERIE, Mix.C, 1)),
+                                load("bare", bare, BUCKET)
+                                        .with(strict("the bare server", Mix.C, 1))));
+        Section merging =
+                compared(
+                        "merging",
+                        "Each read followed by a write that merges what it found",
+                        under(Mix.M, List.of(siblings, coterie)));
+        return List.of(mixed, writes, reads, single, merging, tail, disk());
+    }
+
+    /**
+     * The first case over each other one. A first turn is not counted: it has the compilers see the
+     * load.
+     */
+    private Section compared(String name, String title, List<Ground.Case> cases)
+            throws IOException, InterruptedException {
+        for (Ground.Case one : cases) {
+            RunResult _ = one.bench().measure(one.trial(), 0);
+        }
+        List<Row> rows = ground.rows(cases);
+        Row first = rows.getFirst();
+        List<String> ratios =
+                rows.stream()
+                        .skip(1)
+                        .map(other ->
+                                String.format(
+                                        Locale.ROOT,
+                                        "%s: %.2f times %s",
+                                        first.name(),
+                                        first.runs().ratioTo(other.runs()),
+                                        other.name()))
+                        .toList();
+        return new Section(name, title, ratios, rows, Optional.empty());
+    }
+
+    private Section tail(double peak) throws IOException, InterruptedException {
+        Row row =
+                ground.rows(
+                                List.of(
+                                        coterie.with(
+                                                RateCurve.atRate(
+                                                        COTERIE, coterie, TAIL_SHARE * peak))))
+                        .getFirst();
+        String ratio =
+                String.format(
+                        Locale.ROOT,
+                        "p99 of all requests: %.1f times their median",
+                        row.millis(Tally::latencies, 99) / row.millis(Tally::latencies, 50));
+        return new Section(
+                "tail",
+                "Half reads, half writes, at 60 % of the peak",
+                List.of(ratio),
+                List.of(row),
+                Optional.empty());
+    }
+
+    /**
+     * Without a pause, and for longer than a turn, since a store writes part of its bytes later.
+     */
+    private Section disk() throws InterruptedException {
+        List<String> ratios = new ArrayList<>();
+        List<Row> rows = new ArrayList<>();
+        for (KeyDistribution.Name keys :
+                List.of(KeyDistribution.Name.zipfian, KeyDistribution.Name.uniform)) {
+            Variant usual = strict(keys + " keys", Mix.W, 2);
+            Bench.Trial trial =
+                    coterie.with(
+                                    new Variant(
+                                            usual.name(),
+                                            Mix.W,
+                                            keys,
+                                            usual.clients(),
+                                            0,
+                                            usual.quorums()))
+                            .trial();
+            RunResult _ = coterie.bench().measure(trial, 0);
+            double before = DiskWrites.bytes();
+            RunResult run =
+                    coterie.bench()
+                            .lasting(Duration.ZERO, ground.scale().heat().dividedBy(2))
+                            .measure(trial, 1);
+            double ratio =
+                    (DiskWrites.bytes() - before) / run.tally().succeeded() / Ground.VALUE_BYTES;
+            ratios.add(
+                    Double.isNaN(ratio)
+                            ? "the system does not tell"
+                            : String.format(
+                                    Locale.ROOT,
+                                    "%s: %.1f times the clients' bytes",
+                                    usual.name(),
+                                    ratio));
+            rows.add(Row.of(usual.name(), 0, List.of(run)));
+        }
+        return new Section(
+                "disk",
+                "What Coterie's writes bring to the disk, three copies counted",
+                ratios,
+                rows,
+                Optional.empty());
+    }
+}

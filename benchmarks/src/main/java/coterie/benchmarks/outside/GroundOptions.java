@@ -1,0 +1,54 @@
+package coterie.benchmarks.outside;
+
+import coterie.benchmarks.load.KeyDistribution;
+import coterie.benchmarks.load.Progress;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options that make a {@link Ground}. */
+final class GroundOptions {
+    @Option(names = "--short", description = "Fewer keys, shorter runs, fewer rates.")
+    private boolean isShort;
+
+    @Option(names = "--tiny", hidden = true, description = "Only to see that it works.")
+    private boolean isTiny;
+
+    @Option(
+            names = "--runs",
+            paramLabel = "COUNT",
+            description = "Of each case; medians are shown. Default: 3.")
+    private @Nullable Integer runs;
+
+    @Option(
+            names = "--distribution",
+            defaultValue = "zipfian",
+            description =
+                    "How often which key, but for the numbers of keys and the overloads: ${COMPLETION-CANDIDATES}."
+                            + " Default: ${DEFAULT-VALUE}.")
+    private KeyDistribution.Name distribution = KeyDistribution.Name.zipfian;
+
+    @Option(
+            names = "--seed",
+            paramLabel = "NUMBER",
+            defaultValue = "1",
+            description = "The seed of the random choice of keys. Default: 1.")
+    private long seed;
+
+    @Option(
+            names = "--launcher",
+            split = ",",
+            paramLabel = "WORD",
+            defaultValue = "./coterie",
+            description = "The command that runs Coterie, its words separated by commas.")
+    private List<String> launcher = List.of();
+
+    Scale scale() {
+        Scale scale = isTiny ? Scale.TINY : isShort ? Scale.SHORT : Scale.FULL;
+        return runs == null ? scale : scale.withRuns(runs);
+    }
+
+    Ground ground(Scale scale, Progress progress) {
+        return new Ground(launcher, scale, distribution, seed, progress);
+    }
+}

@@ -1,0 +1,157 @@
+package coterie.benchmarks.outside;
+
+import coterie.benchmarks.load.BareProcess;
+import coterie.benchmarks.load.JvmFlags;
+import coterie.benchmarks.load.Processes;
+import coterie.benchmarks.load.Progress;
+import coterie.benchmarks.load.ServeProcesses;
+import coterie.benchmarks.load.Subject;
+import coterie.benchmarks.peers.Cassandra;
+import coterie.benchmarks.peers.Etcd;
+import coterie.benchmarks.peers.Peer;
+import coterie.benchmarks.peers.Redis;
+import coterie.benchmarks.prices.TableOptions;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** {@code ./coterie bench peers}. */
+@Command(
+        name = "peers",
+        mixinStandardHelpOptions = true,
+        sortOptions = false,
+        description = {
+            "Compares Coterie with etcd, Redis and Cassandra, as far as they are installed.",
+            "It starts three nodes of each on loopback, warms them up, and asks them in turns."
+        },
+        footer = "coterie bench peers --short")
+public final class PeersCommand implements Callable<Integer> {
+    @Spec private @Nullable CommandSpec spec;
+
+    @Option(
+            names = "--only",
+            split = ",",
+            paramLabel = "STORE",
+            description = "etcd, redis, cassandra, or none. Default: all that are installed.")
+    private List<Store> only = List.of();
+
+    @Option(
+            names = "--cassandra",
+            paramLabel = "DIR",
+            description = "Its jars. Default: ${DEFAULT-VALUE}.")
+    private Path cassandra = Path.of("benchmarks/target/cassandra");
+
+    @Option(
+            names = "--cassandra-java",
+            paramLabel = "PROGRAM",
+            description = "Of a JDK 11 or 17. Default: ${DEFAULT-VALUE}.")
+    private String java = "java";
+
+    @Mixin private final GroundOptions options = new GroundOptions();
+    @Mixin private final TableOptions tables = new TableOptions();
+
+    /** By their names on the command line. */
+    enum Store {
+        cassandra,
+        etcd,
+        redis,
+        none
+    }
+
+    /** Made by the command line. */
+    public PeersCommand() {}
+
+    @Override
+    public Integer call() throws InterruptedException {
+        CommandSpec command = Objects.requireNonNull(spec);
+        PrintWriter err = command.commandLine().getErr();
+        List<Processes> running = new ArrayList<>();
+        try {
+            Ground ground = options.ground(options.scale(), new Progress(err));
+            List<String> terms =
+                    new ArrayList<>(
+                            List.of(
+                                    String.format(
+                                            Locale.ROOT,
+                                            "three nodes of each; 64 clients with a connection each; "
+                                                    + "%,d %s keys of 1 KiB",
+                                            ground.scale().keys(Ground.VALUE_BYTES),
+                                            ground.distribution()),
+                                    "Coterie: defaults, R = W = 2, `strict`, the last write wins, at any node"));
+            Map<String, Subject> peers = new LinkedHashMap<>();
+            for (Peer peer : peers()) {
+                String lack = peer.lack();
+                terms.add(
+                        peer.name()
+                                + ": "
+                                + (lack == null ? peer.terms() : "not installed (`" + lack + "`)"));
+                ground.progress().line(terms.getLast());
+                if (lack == null) {
+                    running.add(new Processes());
+                    peers.put(peer.name(), peer.start(running.getLast()));
+                } else if (!only.isEmpty()) {
+                    return 1;
+                }
+            }
+            OutsideTable table = new OutsideTable(measure(ground, peers));
+            tables.write(
+                    "peers",
+                    command,
+                    out -> {
+                        terms.forEach(line -> out.println("- " + line));
+                        table.markdown(out);
+                    },
+                    table::csv);
+            return 0;
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(command.commandLine(), e.getMessage(), e);
+        } catch (IOException e) {
+            err.println("the comparison failed: " + e.getMessage());
+            return 1;
+        } finally {
+            running.forEach(Processes::close);
+        }
+    }
+
+    private List<Peer> peers() {
+        Map<Store, Peer> all =
+                new EnumMap<>(
+                        Map.of(
+                                Store.cassandra,
+                                new Cassandra(cassandra, java),
+                                Store.etcd,
+                                new Etcd(),
+                                Store.redis,
+                                new Redis()));
+        all.keySet().removeIf(store -> !only.isEmpty() && !only.contains(store));
+        return List.copyOf(all.values());
+    }
+
+    private static List<Section> measure(Ground ground, Map<String, Subject> peers)
+            throws IOException, InterruptedException {
+        try (ServeProcesses cluster = ServeProcesses.start(ground.nodes());
+                BareProcess bare =
+                        BareProcess.start(
+                                Ground.VALUE_BYTES,
+                                Runtime.getRuntime().availableProcessors(),
+                                JvmFlags.ofFirst(cluster.subject().processes().pids()))) {
+            cluster.setBucket(Comparison.BUCKET, "{\"conflict\":\"last-write-wins\"}");
+            return new Comparison(ground, cluster.subject(), peers).measure(bare.subject());
+        }
+    }
+}

@@ -1,0 +1,162 @@
+package coterie.benchmarks.peers;
+
+import coterie.benchmarks.load.Endpoint;
+import coterie.benchmarks.load.Processes;
+import coterie.benchmarks.load.Routing;
+import coterie.benchmarks.load.Subject;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Three nodes of Cassandra 5, run from its jars. */
+public final class Cassandra extends Peer {
+    private static final String LOGGING =
+            """
+            <configuration>
+              <appender name="out" class="ch.qos.logback.core.ConsoleAppender">
+                <encoder><pattern>%level %msg%n</pattern></encoder>
+              </appender>
+              <root level="INFO"><appender-ref ref="out"/></root>
+            </configuration>
+            """;
+
+    /** What it reaches into of the JDK. */
+    private static final List<String> OPENED =
+            List.of(
+                    "java.io",
+                    "java.lang",
+                    "java.lang.reflect",
+                    "java.math",
+                    "java.net",
+                    "java.nio",
+                    "java.util",
+                    "java.util.concurrent",
+                    "java.util.concurrent.atomic",
+                    "jdk.internal.misc",
+                    "jdk.internal.ref",
+                    "sun.nio.ch");
+
+    private static final int MOST_TRIES = 30;
+
+    private final Path jars;
+    private final String java;
+
+    /**
+     * @param java the program of a JDK 11 or 17, since it runs on no later one
+     */
+    public Cassandra(Path jars, String java) {
+        this.jars = jars.toAbsolutePath();
+        this.java = java;
+    }
+
+    @Override
+    public String name() {
+        return "Cassandra";
+    }
+
+    @Override
+    public String terms() throws IOException {
+        return jar("cassandra-all").getFileName()
+                + ", heaps of 2 GiB, G1, `commitlog_sync: group` every 2 ms; "
+                + "prepared statements at `QUORUM`, at any node";
+    }
+
+    @Override
+    public @Nullable String lack() {
+        return Files.isDirectory(jars) ? null : "mvn -f benchmarks/cassandra.xml";
+    }
+
+    private Path jar(String artifact) throws IOException {
+        try (Stream<Path> all = Files.list(jars)) {
+            return all.filter(jar -> jar.getFileName().toString().startsWith(artifact + "-"))
+                    .findFirst()
+                    .orElseThrow(() -> new IOException(jars + " has no jar of " + artifact));
+        }
+    }
+
+    @Override
+    public Subject start(Processes processes) throws IOException, InterruptedException {
+        List<Endpoint> ports = loopback(Processes.freePorts(2 * NODES));
+        for (int node = 0; node < NODES; node++) {
+            Path folder = folder(processes, node);
+            Files.writeString(folder.resolve("cassandra.yaml"), settings(ports, node));
+            Files.writeString(folder.resolve("logback.xml"), LOGGING);
+            launch(processes, command());
+            await(processes, node, "Startup complete");
+        }
+        CqlConversation.define(ports.getFirst());
+        CqlConversation.Statements statements = prepare(ports.getFirst());
+        for (Endpoint node : ports.subList(1, NODES)) {
+            prepare(node);
+        }
+        return new Subject(
+                ports.subList(0, NODES),
+                new Routing.Spread(NODES),
+                processes.cpuTime(),
+                (_, _, _, values) -> new CqlConversation(values, statements));
+    }
+
+    private static String settings(List<Endpoint> ports, int node) {
+        return """
+        cluster_name: bench
+        partitioner: org.apache.cassandra.dht.Murmur3Partitioner
+        endpoint_snitch: SimpleSnitch
+        auto_bootstrap: false
+        num_tokens: 16
+        commitlog_sync: group
+        commitlog_sync_group_window: 2ms
+        listen_address: %1$s
+        rpc_address: %1$s
+        native_transport_port: %2$s
+        storage_port: %3$s
+        seed_provider:
+          - class_name: org.apache.cassandra.locator.SimpleSeedProvider
+            parameters: [{seeds: "%4$s"}]
+        crypto_provider: [{class_name: org.apache.cassandra.security.JREProvider}]
+        """
+                .formatted(
+                        HOST,
+                        ports.get(node).port(),
+                        ports.get(NODES + node).port(),
+                        ports.get(NODES));
+    }
+
+    private List<String> command() throws IOException {
+        List<String> command =
+                new ArrayList<>(
+                        List.of(
+                                java,
+                                "-Xms2g",
+                                "-Xmx2g",
+                                "-XX:+UseG1GC",
+                                "-XX:+UseTransparentHugePages",
+                                "-javaagent:" + jar("jamm"),
+                                "-Dcassandra-foreground=yes",
+                                "-Dcassandra.storagedir=.",
+                                "-Dcassandra.skip_wait_for_gossip_to_settle=0"));
+        OPENED.forEach(name -> command.add("--add-opens=java.base/" + name + "=ALL-UNNAMED"));
+        command.addAll(
+                List.of("-cp", ".:" + jars + "/*", "org.apache.cassandra.service.CassandraDaemon"));
+        return command;
+    }
+
+    /** A node refuses the statements until it has heard of the table. */
+    private static CqlConversation.Statements prepare(Endpoint node)
+            throws IOException, InterruptedException {
+        for (int tries = 1; ; tries++) {
+            try {
+                return CqlConversation.prepare(node);
+            } catch (IOException e) {
+                if (tries == MOST_TRIES) {
+                    throw e;
+                }
+                TimeUnit.SECONDS.sleep(1);
+            }
+        }
+    }
+}

@@ -1,0 +1,66 @@
+package coterie.benchmarks.peers;
+
+import coterie.benchmarks.load.Endpoint;
+import coterie.benchmarks.load.Processes;
+import coterie.benchmarks.load.Routing;
+import coterie.benchmarks.load.Subject;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** Three members of etcd. */
+public final class Etcd extends Peer {
+    public Etcd() {}
+
+    @Override
+    public String name() {
+        return "etcd";
+    }
+
+    @Override
+    public String terms() throws IOException {
+        return versionOf("etcd")
+                + ", defaults; puts and linearizable reads over gRPC, at any member";
+    }
+
+    @Override
+    public @Nullable String lack() {
+        return isOnPath("etcd") ? null : "apt-get install etcd-server";
+    }
+
+    @Override
+    public Subject start(Processes processes) throws IOException, InterruptedException {
+        List<Endpoint> ports = loopback(Processes.freePorts(2 * NODES));
+        String members =
+                IntStream.range(0, NODES)
+                        .mapToObj(node -> "e" + node + "=http://" + ports.get(NODES + node))
+                        .collect(Collectors.joining(","));
+        for (int node = 0; node < NODES; node++) {
+            String client = "http://" + ports.get(node);
+            String peer = "http://" + ports.get(NODES + node);
+            launch(
+                    processes,
+                    List.of(
+                            "etcd",
+                            "--name=e" + node,
+                            "--listen-client-urls=" + client,
+                            "--advertise-client-urls=" + client,
+                            "--listen-peer-urls=" + peer,
+                            "--initial-advertise-peer-urls=" + peer,
+                            "--initial-cluster=" + members,
+                            // It keeps every revision, and would refuse writes beyond 2 GiB of
+                            // them.
+                            "--quota-backend-bytes=" + (8L << 30)));
+        }
+        for (int node = 0; node < NODES; node++) {
+            await(processes, node, "ready to serve client requests");
+        }
+        return new Subject(
+                ports.subList(0, NODES),
+                new Routing.Spread(NODES),
+                processes.cpuTime(),
+                (_, _, _, values) -> new GrpcConversation(values));
+    }
+}

@@ -1,0 +1,55 @@
+package coterie.benchmarks.peers;
+
+import coterie.benchmarks.load.Answer;
+import coterie.benchmarks.load.Protocol;
+import coterie.benchmarks.load.Values;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/** A conversation whose answers are read frame by frame, each once it has come whole. */
+abstract class FramedConversation implements Protocol.Conversation {
+    static final Answer WRITTEN = new Answer(204, 0, null, null);
+    static final Answer ABSENT = new Answer(404, 0, null, null);
+
+    private ByteBuffer held = ByteBuffer.allocate(0);
+
+    /**
+     * The length of the frame with which the bytes begin, or more than there are where they do not
+     * tell yet.
+     */
+    abstract int frameBytes(ByteBuffer bytes);
+
+    /** Takes a frame, and returns the answer if it ends one. */
+    abstract @Nullable Answer take(ByteBuffer frame) throws IOException;
+
+    @Override
+    public final @Nullable Answer decode(ByteBuffer input) throws IOException {
+        ByteBuffer bytes =
+                held.hasRemaining()
+                        ? ByteBuffer.allocate(held.remaining() + input.remaining())
+                                .put(held)
+                                .put(input)
+                                .flip()
+                        : input.slice();
+        Answer answer = null;
+        for (int length = frameBytes(bytes); length <= bytes.limit(); length = frameBytes(bytes)) {
+            Answer ended = take(bytes.slice(0, length));
+            answer = ended == null ? answer : ended;
+            bytes = bytes.position(length).slice();
+        }
+        held = ByteBuffer.allocate(bytes.remaining()).put(bytes).flip();
+        return answer;
+    }
+
+    /** A read has found its value where the answer is long enough to hold it. */
+    static Answer read(int answerBytes, Values values) {
+        return answerBytes > values.length()
+                ? new Answer(200, values.length(), null, null)
+                : ABSENT;
+    }
+
+    static Answer failed(String why) {
+        return new Answer(503, 0, null, why);
+    }
+}

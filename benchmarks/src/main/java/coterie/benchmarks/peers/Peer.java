@@ -1,0 +1,95 @@
+package coterie.benchmarks.peers;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import coterie.benchmarks.load.Endpoint;
+import coterie.benchmarks.load.Processes;
+import coterie.benchmarks.load.Subject;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Another store, as it is installed on this machine. */
+public abstract class Peer {
+    static final int NODES = 3;
+    static final String HOST = "127.0.0.1";
+
+    private static final Duration PATIENCE = Duration.ofMinutes(5);
+    private static final long PAUSE_MILLIS = 200;
+    private static final int SHOWN_LINES = 10;
+
+    Peer() {}
+
+    /** As it stands in tables. */
+    public abstract String name();
+
+    /** Its version, and how it is set up and asked. */
+    public abstract String terms() throws IOException;
+
+    /** How to install it, or null where it is there. */
+    public abstract @Nullable String lack();
+
+    /** Starts three nodes, and returns once each serves. */
+    public abstract Subject start(Processes processes) throws IOException, InterruptedException;
+
+    static boolean isOnPath(String program) {
+        return Stream.of(System.getenv().getOrDefault("PATH", "").split(":", -1))
+                .anyMatch(folder -> Files.isExecutable(Path.of(folder, program)));
+    }
+
+    static String versionOf(String program) throws IOException {
+        String said =
+                new String(
+                        new ProcessBuilder(program, "--version")
+                                .start()
+                                .getInputStream()
+                                .readAllBytes(),
+                        UTF_8);
+        return said.replaceFirst("(?s).*?(\\d+\\.[\\d.]+).*", "$1");
+    }
+
+    static List<Endpoint> loopback(List<Integer> ports) {
+        return ports.stream().map(port -> new Endpoint(HOST, port)).toList();
+    }
+
+    static Path folder(Processes processes, int node) throws IOException {
+        return Files.createDirectories(processes.folder().resolve("n" + node));
+    }
+
+    /** Starts the next node in a folder of its own. */
+    static void launch(Processes processes, List<String> command) throws IOException {
+        Path folder = folder(processes, processes.all().size());
+        processes.start(
+                new ProcessBuilder(command)
+                        .directory(folder.toFile())
+                        .redirectErrorStream(true)
+                        .redirectOutput(folder.resolve("log").toFile()));
+    }
+
+    /** Waits until a node's log says so. */
+    final void await(Processes processes, int node, String words)
+            throws IOException, InterruptedException {
+        long begun = System.nanoTime();
+        Path log = folder(processes, node).resolve("log");
+        while (!Files.readString(log, ISO_8859_1).contains(words)) {
+            if (processes.all().get(node).waitFor(PAUSE_MILLIS, TimeUnit.MILLISECONDS)
+                    || System.nanoTime() - begun > PATIENCE.toNanos()) {
+                List<String> lines = Files.readAllLines(log, ISO_8859_1);
+                throw new IOException(
+                        name()
+                                + " does not start: "
+                                + String.join(
+                                        "\n",
+                                        lines.subList(
+                                                Math.max(0, lines.size() - SHOWN_LINES),
+                                                lines.size())));
+            }
+        }
+    }
+}

@@ -1,0 +1,68 @@
+package coterie.benchmarks.peers;
+
+import coterie.benchmarks.load.Endpoint;
+import coterie.benchmarks.load.Processes;
+import coterie.benchmarks.load.Routing;
+import coterie.benchmarks.load.Subject;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** A primary of Redis and two replicas. */
+public final class Redis extends Peer {
+    private static final String PROGRAM = "redis-server";
+
+    public Redis() {}
+
+    @Override
+    public String name() {
+        return "Redis";
+    }
+
+    @Override
+    public String terms() throws IOException {
+        return versionOf(PROGRAM)
+                + ", `appendfsync always`, `SET` with `WAIT 1`. It promises less: "
+                + "a read asks the primary alone, and `WAIT` does not say that the replica has synced";
+    }
+
+    @Override
+    public @Nullable String lack() {
+        return isOnPath(PROGRAM) ? null : "apt-get install redis-server";
+    }
+
+    @Override
+    public Subject start(Processes processes) throws IOException, InterruptedException {
+        List<Endpoint> ports = loopback(Processes.freePorts(NODES));
+        for (int node = 0; node < NODES; node++) {
+            Files.writeString(
+                    folder(processes, node).resolve("redis.conf"),
+                    """
+                    bind %s
+                    port %s
+                    appendonly yes
+                    appendfsync always
+                    save ""
+                    repl-diskless-sync-delay 0
+                    %s
+                    """
+                            .formatted(
+                                    HOST,
+                                    ports.get(node).port(),
+                                    node == 0
+                                            ? ""
+                                            : "replicaof " + HOST + " " + ports.getFirst().port()));
+            launch(processes, List.of(PROGRAM, "redis.conf"));
+            await(
+                    processes,
+                    node,
+                    node == 0 ? "Ready to accept connections" : "Finished with success");
+        }
+        return new Subject(
+                ports.subList(0, 1),
+                new Routing.Spread(1),
+                processes.cpuTime(),
+                (_, _, _, values) -> new RespConversation(values));
+    }
+}
