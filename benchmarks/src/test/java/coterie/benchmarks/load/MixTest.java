@@ -29,4 +29,16 @@ class MixTest {
             assertThat(Mix.C.draw(random)).isEqualTo(Operation.Kind.READ);
         }
     }
+
+    @Test
+    void aMergingClientWritesWhatItHasJustReadWithThatContext() {
+        Workload client =
+                new MixedWorkload(
+                        Mix.M, _ -> 3, new Contexts(4, 1).shared(), new SplittableRandom(1));
+
+        assertThat(client.next()).isEqualTo(Operation.read(3));
+        client.answered(Operation.read(3), new Answer(300, 1, "seen", null));
+        assertThat(client.next()).isEqualTo(Operation.write(3, "seen"));
+        assertThat(client.next()).isEqualTo(Operation.read(3));
+    }
 }

@@ -1,0 +1,57 @@
+package coterie.benchmarks.outside;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.benchmarks.load.QuickLauncher;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+
+class PeersCommandTest {
+    private final StringWriter said = new StringWriter();
+
+    private int run(String... options) {
+        return new CommandLine(new PeersCommand())
+                .setOut(new PrintWriter(said))
+                .setErr(new PrintWriter(said, true))
+                .execute(options);
+    }
+
+    @Test
+    void whatIsInstalledIsComparedAndTheRestIsNamed(@TempDir Path folder) throws IOException {
+        int status =
+                run(
+                        "--launcher=" + String.join(",", QuickLauncher.words()),
+                        "--tiny",
+                        "--cassandra=" + folder.resolve("none"),
+                        "--output=" + folder);
+
+        assertThat(status).as(said.toString()).isZero();
+        assertThat(Files.readString(folder.resolve("peers.md")))
+                .contains(
+                        "Cassandra: not installed (`mvn ",
+                        "times the bare server",
+                        "| Coterie, siblings kept | ")
+                .containsAnyOf("times etcd", "etcd: not installed")
+                .containsAnyOf("times Redis", "Redis: not installed");
+        assertThat(Files.readAllLines(folder.resolve("peers.csv")))
+                .filteredOn(line -> line.startsWith("mixed,"))
+                .as("no request fails, and each read finds its value")
+                .isNotEmpty()
+                .allMatch(line -> line.endsWith(",\"\""));
+    }
+
+    @Test
+    void aStoreThatIsAskedForMustBeThere(@TempDir Path folder) {
+        assertThat(run("--only=cassandra", "--cassandra=" + folder.resolve("none"))).isOne();
+        assertThat(run("--only=cassandra", "--cassandra=" + folder)).isOne();
+        assertThat(run("--only=riak")).isEqualTo(2);
+        assertThat(said.toString())
+                .contains("not installed", "has no jar of cassandra-all", "riak");
+    }
+}
