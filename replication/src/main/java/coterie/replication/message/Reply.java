@@ -12,6 +12,7 @@ import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
 import coterie.storage.codec.VersionCodec;
+import coterie.storage.version.Siblings;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -34,11 +35,25 @@ public sealed interface Reply extends Message
      * What the replica holds.
      *
      * @param verified whether a strict read may count this reply
+     * @param isKnown whether it holds what {@link Request.Read#known} stands for; the record is
+     *     left empty then
      */
-    record HeldReply(long id, Epoch epoch, SharedRecord record, boolean verified) implements Reply {
+    record HeldReply(long id, Epoch epoch, SharedRecord record, boolean verified, boolean isKnown)
+            implements Reply {
 
         static final int KIND = 0x81;
         private static final int VERIFIED = 1;
+        private static final int KNOWN = 2;
+
+        /** One with the record. */
+        public HeldReply(long id, Epoch epoch, SharedRecord record, boolean verified) {
+            this(id, epoch, record, verified, false);
+        }
+
+        /** The same for whoever has the record. */
+        public HeldReply asKnown() {
+            return new HeldReply(id, epoch, new SharedRecord(Siblings.NONE, 0), verified, true);
+        }
 
         @Override
         public int kind() {
@@ -47,16 +62,20 @@ public sealed interface Reply extends Message
 
         @Override
         public void encode(Output out) {
-            out.u8(verified ? VERIFIED : 0);
+            out.u8((verified ? VERIFIED : 0) | (isKnown ? KNOWN : 0));
             out.u8(record.copies());
             VersionCodec.encode(out, record.siblings());
         }
 
         static HeldReply decode(long id, Epoch epoch, Input in) throws MalformedException {
-            boolean verified = (in.u8() & VERIFIED) != 0;
+            int flags = in.u8();
             int copies = Fields.atMost(StoredRecord.MAX_COPIES, in.u8(), "replicas");
             return new HeldReply(
-                    id, epoch, new SharedRecord(VersionCodec.decodeSiblings(in), copies), verified);
+                    id,
+                    epoch,
+                    new SharedRecord(VersionCodec.decodeSiblings(in), copies),
+                    (flags & VERIFIED) != 0,
+                    (flags & KNOWN) != 0);
         }
     }
 

@@ -14,6 +14,7 @@ import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
 import coterie.storage.codec.VersionCodec;
+import coterie.storage.merkle.VersionDigest;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Value;
 import org.jspecify.annotations.Nullable;
@@ -42,12 +43,26 @@ public sealed interface Request<R extends Reply> extends Message
      * @param n the N of the read, and
      * @param r its R: the receiver says whether its reply counts towards them
      * @param withHints whether what it keeps for other members counts, too
+     * @param known the digest of a record that the sender has, and need not be sent; null for none
      */
-    record Read(long id, Epoch epoch, Key key, int n, int r, boolean withHints)
+    record Read(
+            long id,
+            Epoch epoch,
+            Key key,
+            int n,
+            int r,
+            boolean withHints,
+            @Nullable VersionDigest known)
             implements Request<Reply.HeldReply> {
 
         static final int KIND = 0x01;
         private static final int WITH_HINTS = 1;
+        private static final int WITH_KNOWN = 2;
+
+        /** One that asks for the record in any case. */
+        public Read(long id, Epoch epoch, Key key, int n, int r, boolean withHints) {
+            this(id, epoch, key, n, r, withHints, null);
+        }
 
         /**
          * One for which the receiver counts only if it knows all that any node may have told it.
@@ -72,14 +87,25 @@ public sealed interface Request<R extends Reply> extends Message
             Fields.putKey(out, key);
             out.u8(n);
             out.u8(r);
-            out.u8(withHints ? WITH_HINTS : 0);
+            out.u8((withHints ? WITH_HINTS : 0) | (known != null ? WITH_KNOWN : 0));
+            if (known != null) {
+                Fields.putDigest(out, known);
+            }
         }
 
         static Read decode(long id, Epoch epoch, Input in) throws MalformedException {
             Key key = Fields.key(in);
             int n = Fields.copies(in);
             int r = Fields.copies(in);
-            return new Read(id, epoch, key, n, r, (in.u8() & WITH_HINTS) != 0);
+            int flags = in.u8();
+            return new Read(
+                    id,
+                    epoch,
+                    key,
+                    n,
+                    r,
+                    (flags & WITH_HINTS) != 0,
+                    (flags & WITH_KNOWN) != 0 ? Fields.digest(in) : null);
         }
     }
 

@@ -22,6 +22,7 @@ import coterie.storage.Slot;
 import coterie.storage.Update;
 import coterie.storage.UpdateListener;
 import coterie.storage.UpdateOutcome;
+import coterie.storage.merkle.VersionDigest;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -67,8 +68,16 @@ public final class Replica {
         int copies = held instanceof Held.Found found ? found.record().copies() : 0;
         boolean verified =
                 held.verified() && completeness.countsFor(request.key(), request.n(), request.r());
-        return new Reply.HeldReply(
-                request.id(), shard.epoch(), new SharedRecord(held.siblings(), copies), verified);
+        Reply.HeldReply reply =
+                new Reply.HeldReply(
+                        request.id(),
+                        shard.epoch(),
+                        new SharedRecord(held.siblings(), copies),
+                        verified);
+        VersionDigest known = request.known();
+        return known != null && known.equals(reply.record().digest(request.key()))
+                ? reply.asKnown()
+                : reply;
     }
 
     public void replicate(NodeId from, Request.Replicate request) {

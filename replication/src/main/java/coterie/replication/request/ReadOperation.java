@@ -158,7 +158,8 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
                 request.key(),
                 round.copies(),
                 round.quorum().required(),
-                !target.isPrimary());
+                !target.isPrimary(),
+                replies.known(request.key()));
     }
 
     private void armHedge() {
@@ -205,6 +206,10 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
 
     @Override
     public void answered(NodeId from, Reply.HeldReply held) {
+        if (held.isKnown() && replies.isEmpty()) {
+            failed(from, ReplicaState.FAILED);
+            return;
+        }
         try {
             replies.add(round.targetOf(from), held);
         } catch (DivergedException _) {

@@ -1,21 +1,29 @@
 package coterie.replication.request;
 
 import coterie.replication.message.Reply;
+import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
+import coterie.storage.SharedRecord;
+import coterie.storage.merkle.VersionDigest;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Siblings;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** What the replicas said that have answered one read, each by itself and all together. */
 final class Replies {
+    /** Smaller values are sent as cheaply as they are digested twice. */
+    static final int DIGESTED_BYTES = 8 << 10;
 
     private final Map<Target, CausalContext> contexts = new LinkedHashMap<>();
     private Siblings merged = Siblings.NONE;
     private int copies;
+    private @Nullable SharedRecord first;
 
     /**
      * Takes a reply.
@@ -25,12 +33,25 @@ final class Replies {
      *     taken then
      */
     void add(Target from, Reply.HeldReply reply) {
-        merged =
-                contexts.isEmpty()
-                        ? reply.record().siblings()
-                        : merged.merge(reply.record().siblings());
-        copies = Math.max(copies, reply.record().copies());
-        contexts.put(from, reply.record().siblings().context());
+        SharedRecord record = reply.isKnown() ? Objects.requireNonNull(first) : reply.record();
+        merged = first == null ? record.siblings() : merged.merge(record.siblings());
+        first = first == null ? record : first;
+        copies = Math.max(copies, record.copies());
+        contexts.put(from, record.siblings().context());
+    }
+
+    /**
+     * The digest of the first reply, which no later one need repeat; null where there is none, or a
+     * small one.
+     */
+    @Nullable VersionDigest known(Key key) {
+        return first == null || first.siblings().sizeBytes() < DIGESTED_BYTES
+                ? null
+                : first.digest(key);
+    }
+
+    boolean isEmpty() {
+        return first == null;
     }
 
     /** All that they say together. */

@@ -19,6 +19,7 @@ import coterie.ring.Target;
 import coterie.ring.property.Gen;
 import coterie.storage.Change;
 import coterie.storage.SharedRecord;
+import coterie.storage.merkle.VersionDigest;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
@@ -135,7 +136,16 @@ final class MessageExamples {
                             timeoutMillis);
             case 0 -> {
                 int r = random.nextInt(1, copies + 1);
-                yield new Request.Read(id, epoch, key, copies, r, random.nextBoolean());
+                yield new Request.Read(
+                        id,
+                        epoch,
+                        key,
+                        copies,
+                        r,
+                        random.nextBoolean(),
+                        random.nextBoolean()
+                                ? null
+                                : new VersionDigest(random.nextLong(), random.nextLong()));
             }
             case 1 ->
                     new Request.Replicate(
@@ -184,6 +194,7 @@ final class MessageExamples {
                             id,
                             epoch,
                             new SharedRecord(siblings(random), random.nextInt(10)),
+                            random.nextBoolean(),
                             random.nextBoolean());
             case 1 -> new Reply.Stored(id, epoch);
             case 2 ->
