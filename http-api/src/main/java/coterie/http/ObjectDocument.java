@@ -19,6 +19,7 @@ import java.time.Instant;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -45,7 +46,10 @@ public final class ObjectDocument {
      * @param token the opaque context
      */
     static byte[] toJson(Key key, String token, Siblings siblings) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream(256 + (int) siblings.sizeBytes());
+        ByteArrayOutputStream bytes =
+                new ByteArrayOutputStream(
+                        256 * (1 + siblings.values().size())
+                                + (int) (siblings.sizeBytes() / 3 * 4));
         try (JsonGenerator json = Json.FACTORY.createGenerator(bytes)) {
             begin(key, json);
             json.writeStringField("context", token);
@@ -147,7 +151,10 @@ public final class ObjectDocument {
         if (text != null && Arrays.equals(text.getBytes(charset), content.bytes())) {
             json.writeStringField("text", text);
         } else {
-            json.writeBinaryField("base64", content.bytes());
+            // The JDK encodes with vector instructions, and Jackson three bytes at a time.
+            byte[] encoded = Base64.getEncoder().encode(content.bytes());
+            json.writeFieldName("base64");
+            json.writeRawUTF8String(encoded, 0, encoded.length);
         }
     }
 

@@ -44,4 +44,15 @@ public record NodeId(String value) implements Comparable<NodeId> {
     public String toString() {
         return value;
     }
+
+    /** By hand, since the compiler does not inline what a record generates so deep in a request. */
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof NodeId that && value.equals(that.value);
+    }
+
+    @Override
+    public int hashCode() {
+        return value.hashCode();
+    }
 }

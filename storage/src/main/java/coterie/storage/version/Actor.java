@@ -30,4 +30,17 @@ public record Actor(long incarnation, long birth) implements Comparable<Actor> {
         int byIncarnation = Long.compareUnsigned(incarnation, other.incarnation);
         return byIncarnation != 0 ? byIncarnation : Long.compare(birth, other.birth);
     }
+
+    /** By hand, since the compiler does not inline what a record generates so deep in a request. */
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof Actor that
+                && incarnation == that.incarnation
+                && birth == that.birth;
+    }
+
+    @Override
+    public int hashCode() {
+        return 31 * Long.hashCode(incarnation) + Long.hashCode(birth);
+    }
 }

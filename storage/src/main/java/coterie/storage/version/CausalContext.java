@@ -52,7 +52,9 @@ public final class CausalContext {
         List<Dot> tops = greatestPerActor(entries);
         loose.removeIf(dot -> covers(tops, dot));
         loose.sort(Comparator.naturalOrder());
-        return new CausalContext(List.copyOf(tops), loose.stream().distinct().toList());
+        return new CausalContext(
+                List.copyOf(tops),
+                loose.size() < 2 ? List.copyOf(loose) : loose.stream().distinct().toList());
     }
 
     /** Whether nothing is left to sort or to drop, as in all that was ever stored or sent. */

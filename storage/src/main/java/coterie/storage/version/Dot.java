@@ -1,6 +1,6 @@
 package coterie.storage.version;
 
-import java.util.Locale;
+import java.util.HexFormat;
 
 /**
  * The identity of one write: unique for ever (Preguiça et al., "Dotted Version Vectors", 2010).
@@ -35,7 +35,21 @@ public record Dot(Actor actor, long counter) implements Comparable<Dot> {
     /** The dot as clients see it: {@code incarnation.birth:counter}, the first in hexadecimal. */
     @Override
     public String toString() {
-        return String.format(
-                Locale.ROOT, "%016x.%d:%d", actor.incarnation(), actor.birth(), counter);
+        return HexFormat.of().toHexDigits(actor.incarnation())
+                + '.'
+                + actor.birth()
+                + ':'
+                + counter;
+    }
+
+    /** By hand, as {@link Actor#equals} is. */
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof Dot that && counter == that.counter && actor.equals(that.actor);
+    }
+
+    @Override
+    public int hashCode() {
+        return 31 * actor.hashCode() + Long.hashCode(counter);
     }
 }
