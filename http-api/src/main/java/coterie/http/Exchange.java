@@ -139,13 +139,12 @@ final class Exchange implements Completable<Void> {
                         failure -> onLoop(() -> failed(failure)));
     }
 
-    /** Attempts the task on the connection's event loop: at once if that is here. */
+    /**
+     * Attempts the task on the connection's event loop, behind what waits there, so that messages
+     * to replicas leave first.
+     */
     void onLoop(Runnable task) {
-        if (context.nettyEventLoop().inEventLoop()) {
-            attempt(task);
-        } else {
-            context.nettyEventLoop().execute(() -> attempt(task));
-        }
+        context.nettyEventLoop().execute(() -> attempt(task));
     }
 
     /**
