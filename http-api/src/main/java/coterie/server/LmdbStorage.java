@@ -43,7 +43,6 @@ final class LmdbStorage implements Storage {
     /**
      * Opens a node's folder. If this returns, the folder is not the claim's any more.
      *
-     * @param shards for a folder that is made now, where the settings do not say
      * @throws StartException where it belongs elsewhere, or cannot be used
      */
     static LmdbStorage open(
@@ -51,11 +50,12 @@ final class LmdbStorage implements Storage {
             Beginning beginning,
             Identity identity,
             Settings settings,
-            int shards)
+            Server.Host host)
             throws StartException {
         Settings.Storage storage = settings.storage();
         StorageSettings told =
-                StorageSettings.defaults(storage.shards().orElse(shards))
+                StorageSettings.defaults(storage.shards().orElse(host.cores()))
+                        .withOverlayBytes(host.overlayBytes())
                         .withReserveBytes(storage.reserveBytes())
                         .withHintBytes(settings.hints().maxBytes())
                         .withDurability(

@@ -51,13 +51,13 @@ public final class LocalCluster {
      * @param nodes how many, at least 1
      * @param httpPort of the first node; the others follow. 0 takes some that are free
      * @param data with a folder for each node
-     * @param host the cores are shared among the nodes
+     * @param host its cores and memory are shared among the nodes
      * @throws StartException where no free ports for peers are found
      */
     public LocalCluster(int nodes, int httpPort, Path data, Settings settings, Server.Host host)
             throws StartException {
         this.settings = settings;
-        this.host = host.withCores(Math.max(1, host.cores() / nodes));
+        this.host = host.sharedBy(nodes);
         SortedMap<NodeId, HostPort> peers = new TreeMap<>();
         int first = httpPort == 0 ? chosen(nodes) : httpPort;
         List<Integer> ports = freePorts(nodes, first);

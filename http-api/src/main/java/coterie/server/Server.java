@@ -72,6 +72,7 @@ public final class Server {
      *
      * @param cores how many event loops it may have at most, and how many shards a new folder has
      *     where the settings do not say
+     * @param overlayBytes the most that gathers in a shard before LMDB takes it over
      * @param version of this build
      * @param broken told of a broken invariant, after which the node is not to be trusted
      * @param farewell told when the node is a member no more, after which it is to be stopped
@@ -79,29 +80,34 @@ public final class Server {
      */
     public record Host(
             int cores,
+            long overlayBytes,
             String version,
             Consumer<Throwable> broken,
             Consumer<Farewell> farewell,
             Wires wires) {
 
+        /** The more gathers, the more writes share a page of LMDB. */
+        private static final long OVERLAY_BYTES = 64L << 20;
+
         /** One to whom it makes no difference whether the node is a member. */
         public Host(int cores, String version, Consumer<Throwable> broken) {
-            this(cores, version, broken, _ -> {}, Wires.BARE);
+            this(cores, OVERLAY_BYTES, version, broken, _ -> {}, Wires.BARE);
         }
 
         /** The same, but for who is told that the node is a member no more. */
         public Host with(Consumer<Farewell> other) {
-            return new Host(cores, version, broken, other, wires);
+            return new Host(cores, overlayBytes, version, broken, other, wires);
         }
 
         /** The same with other wires. */
         public Host with(Wires other) {
-            return new Host(cores, version, broken, farewell, other);
+            return new Host(cores, overlayBytes, version, broken, farewell, other);
         }
 
-        /** The same with as many event loops at most. */
-        Host withCores(int count) {
-            return new Host(count, version, broken, farewell, wires);
+        /** What each of so many nodes gets that share the process. */
+        Host sharedBy(int nodes) {
+            int each = Math.max(1, cores / nodes);
+            return new Host(each, overlayBytes / nodes / each, version, broken, farewell, wires);
         }
     }
 
@@ -204,7 +210,7 @@ public final class Server {
         Storage storage;
         try {
             beginning = Beginning.of(served, settings, folder, security.guard());
-            storage = LmdbStorage.open(folder, beginning, served, settings, host.cores());
+            storage = LmdbStorage.open(folder, beginning, served, settings, host);
         } catch (StartException | RuntimeException e) {
             LmdbStorage.giveBack(folder);
             throw e;

@@ -39,7 +39,6 @@ import coterie.storage.table.Table;
 import java.io.IOException;
 import java.util.List;
 import java.util.SortedMap;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -100,7 +99,7 @@ public final class Engine implements StorageEngine {
         drain = new Drain(tables, log, layers, room, host, opened.commits());
         groups = new GroupCommit(tables, log, layers, drain, dots, trees, host);
         applier = new Applier(tables, dots, partitioner, settings, host);
-        queue = new UpdateQueue(settings.queue(), host::wakeWriter);
+        queue = new UpdateQueue(settings.queue(), host::wakeWriterSoon);
         writer =
                 new Writer(
                         queue, layers, applier, groups, drain, dots, trees, room, settings, host);
@@ -166,6 +165,11 @@ public final class Engine implements StorageEngine {
     public void update(List<Step> steps) {
         if (steps.size() > 1 && steps.stream().map(Step::slot).distinct().count() < steps.size()) {
             throw new IllegalArgumentException("two steps of a commit change the same: " + steps);
+        }
+        for (Step step : steps) {
+            if (step.slot() instanceof Slot.Own(Key key)) {
+                host.expect(key);
+            }
         }
         offer(Pending.of(steps));
     }
@@ -296,20 +300,33 @@ public final class Engine implements StorageEngine {
                 room.isFull());
     }
 
+    /** Has the tables take over all that is synced by now. From any thread. */
+    public Flush flush() {
+        drain.countFlushes(1);
+        return new Flush();
+    }
+
     /**
-     * Has the tables take over all that is synced by now. From any thread.
-     *
-     * @return tells whether they have
+     * Once it is done, and until it is closed, each view of the tables shows the shard as it was at
+     * one moment.
      */
-    public BooleanSupplier flush() {
-        long synced = dots.state().commits();
-        return () -> {
-            boolean isDone = drain.commits() >= synced;
-            if (!isDone) {
+    public final class Flush implements AutoCloseable {
+        private final long synced = dots.state().commits();
+
+        private Flush() {
+            if (drain.commits() < synced) {
                 writer.wantDrain();
             }
-            return isDone;
-        };
+        }
+
+        public boolean isDone() {
+            return drain.commits() >= synced && !drain.isPartial();
+        }
+
+        @Override
+        public void close() {
+            drain.countFlushes(-1);
+        }
     }
 
     /** Whether the shard has stopped for a fault of its disk. */
@@ -320,6 +337,7 @@ public final class Engine implements StorageEngine {
     @Override
     public void close(Runnable closed) {
         queue.close();
+        host.wakeWriter();
         host.close(this::release, closed);
     }
 

@@ -4,6 +4,7 @@ import coterie.storage.log.CommitLog;
 import coterie.storage.table.Changes;
 import coterie.storage.table.Ledger;
 import java.io.IOException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -108,7 +109,7 @@ final class GroupCommit {
             tables.end(state, trees.rows(state.commits()));
         } catch (IOException e) {
             host.log().log(System.Logger.Level.WARNING, "the trees could not be stored", e);
-            tables.commit(new Overlay(), state);
+            tables.commit(List.of(), state);
         }
     }
 

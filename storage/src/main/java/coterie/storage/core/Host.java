@@ -33,6 +33,17 @@ public interface Host extends Mailbox {
     /** There is work for the writer. From any thread. */
     void wakeWriter();
 
+    /**
+     * The same, at the latest once the mailbox has done what it holds now: what that queues shares
+     * the sync.
+     */
+    default void wakeWriterSoon() {
+        wakeWriter();
+    }
+
+    /** The writer is about to read this record, which may have to come from the disk. */
+    default void expect(Key key) {}
+
     /** Begins a commit beside the writer, which is woken at its end. One at a time. */
     Commit commit(Work work);
 

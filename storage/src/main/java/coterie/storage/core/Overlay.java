@@ -8,12 +8,14 @@ import coterie.storage.codec.RecordCodec;
 import coterie.storage.merkle.Counted;
 import coterie.storage.table.Changes;
 import coterie.storage.table.Table;
+import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,9 +28,9 @@ import org.jspecify.annotations.Nullable;
  * took this one and then a snapshot of LMDB misses nothing, whichever commit comes between.
  *
  * <p>Point reads go by hash: each read and each write makes several, and the way down a skip list
- * of ten thousand keys is a dozen cache misses. The order is for LMDB and for walks. Both lead to
- * the same {@link Place}, whose entry is replaced; a new key is put in order first, so that
- * whatever a point read finds a later walk shows.
+ * of ten thousand keys is a dozen cache misses. The order is for walks, which are rare, so a new
+ * key is put in order only when one begins. Both lead to the same {@link Place}, whose entry is
+ * replaced.
  */
 final class Overlay {
 
@@ -105,8 +107,17 @@ final class Overlay {
 
         private volatile Entry entry;
 
+        /**
+         * The key's hash, which orders records. A sort that looks at it meets no further object.
+         */
+        private final long hash;
+
+        /** The place that was added after this one. */
+        private volatile @Nullable Place next;
+
         private Place(Entry entry) {
             this.entry = entry;
+            this.hash = entry.key().hash();
         }
 
         Entry entry() {
@@ -150,6 +161,9 @@ final class Overlay {
     private final Pack pack = new Pack();
     private volatile int surplus;
     private long bytes;
+    private volatile @Nullable Place first;
+    private @Nullable Place last;
+    private volatile @Nullable Place lastInOrder;
 
     /** The record under a key, or null if LMDB has the last word. */
     @Nullable Held get(byte[] recordKey) {
@@ -167,7 +181,13 @@ final class Overlay {
         if (place == null) {
             Place added = new Place(entry);
             list(entry, added);
-            records.put(entry.recordKey(), added);
+            // A later walk shows whatever a point read finds, so the hash comes last.
+            if (last == null) {
+                first = added;
+            } else {
+                last.next = added;
+            }
+            last = added;
             byHash.put(hashed, added);
             surplus(entry.surplus());
             bytes += entry.sizeBytes() + OVERHEAD_BYTES;
@@ -198,8 +218,9 @@ final class Overlay {
         }
     }
 
-    @SuppressWarnings("NonAtomicVolatileUpdate") // by the writer alone
-    private void surplus(int more) {
+    @SuppressWarnings(
+            "NonAtomicVolatileUpdate") // by the writer, and once it is frozen by the drain
+    void surplus(int more) {
         surplus += more;
     }
 
@@ -251,8 +272,16 @@ final class Overlay {
         return changes;
     }
 
-    /** All records, by record key. */
+    /**
+     * All records, by record key. Several threads may put the same places in order, which does no
+     * harm.
+     */
     NavigableMap<byte[], Place> records() {
+        Place known = lastInOrder;
+        for (Place place = known == null ? first : known.next; place != null; place = place.next) {
+            records.putIfAbsent(place.entry.recordKey(), place);
+            lastInOrder = place;
+        }
         return records;
     }
 
@@ -261,35 +290,52 @@ final class Overlay {
         return appeared;
     }
 
-    /** The entries of {@link #records}. */
-    Iterable<Entry> entries() {
-        return () -> {
-            Iterator<Place> places = records.values().iterator();
-            return new Iterator<>() {
-                @Override
-                public boolean hasNext() {
-                    return places.hasNext();
-                }
-
-                @Override
-                public Entry next() {
-                    return places.next().entry;
-                }
-            };
-        };
+    /** All entries, in the order in which their keys came. */
+    List<Entry> entries() {
+        List<Entry> all = new ArrayList<>(size());
+        for (Place place = first; place != null; place = place.next) {
+            all.add(place.entry);
+        }
+        return all;
     }
 
-    /** Brings all of it to the tables. */
-    void storeIn(SortedTables.Transaction transaction) {
-        for (Entry entry : entries()) {
-            store(transaction, entry);
+    /**
+     * One change of the tables.
+     *
+     * @param surplus by how many records they have more after it
+     */
+    record Row(Consumer<SortedTables.Transaction> store, int surplus) {}
+
+    /** All that is to be brought to the tables, sorted, so that neighbours share pages. */
+    List<Row> rows() {
+        List<Place> places = new ArrayList<>(byHash.values());
+        places.sort((one, other) ->
+                one.hash != other.hash
+                        ? Long.compareUnsigned(one.hash, other.hash)
+                        : Arrays.compareUnsigned(one.entry.recordKey(), other.entry.recordKey()));
+        List<Row> rows = new ArrayList<>(places.size());
+        for (Place place : places) {
+            Entry entry = place.entry;
+            rows.add(new Row(transaction -> store(transaction, entry), entry.surplus()));
         }
-        Changes rows = changes;
-        if (rows != null) {
+        Changes side = changes;
+        if (side != null) {
             for (Table table : Table.BESIDE) {
-                rows.forEach(table, (key, row) -> Tables.put(transaction, table, key, row.value()));
+                side.forEach(
+                        table,
+                        (key, row) ->
+                                rows.add(
+                                        new Row(
+                                                transaction ->
+                                                        Tables.put(
+                                                                transaction,
+                                                                table,
+                                                                key,
+                                                                row.value()),
+                                                0)));
             }
         }
+        return rows;
     }
 
     private static void store(SortedTables.Transaction transaction, Entry entry) {
@@ -316,7 +362,7 @@ final class Overlay {
     }
 
     boolean isEmpty() {
-        return records.isEmpty() && changes == null;
+        return first == null && changes == null;
     }
 
     /** About what it takes in memory and will take on disk. Asked by the writer only. */

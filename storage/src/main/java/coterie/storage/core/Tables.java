@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.SortedMap;
@@ -97,9 +98,9 @@ final class Tables {
                         treeRows.forEach((key, row) -> put(transaction, Table.TREES, key, row)));
     }
 
-    /** Stores records, the side tables' rows, and state. */
-    void commit(Overlay overlay, ShardState state) throws IOException {
-        write(state, transaction -> overlay.storeIn(transaction));
+    /** Stores rows, and with the last of an overlay's the state. */
+    void commit(List<Overlay.Row> rows, @Nullable ShardState state) throws IOException {
+        write(state, transaction -> rows.forEach(row -> row.store().accept(transaction)));
     }
 
     /**
@@ -116,10 +117,13 @@ final class Tables {
                                 all.forEach((key, row) -> put(transaction, table, key, row))));
     }
 
-    private void write(ShardState state, Consumer<Transaction> changes) throws IOException {
+    private void write(@Nullable ShardState state, Consumer<Transaction> changes)
+            throws IOException {
         sorted.commit(transaction -> {
             changes.accept(transaction);
-            put(transaction, Table.SHARD, STATE_KEY, state.encode());
+            if (state != null) {
+                put(transaction, Table.SHARD, STATE_KEY, state.encode());
+            }
         });
     }
 

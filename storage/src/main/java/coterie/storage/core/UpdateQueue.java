@@ -258,7 +258,10 @@ final class UpdateQueue {
         }
     }
 
-    /** Takes no more updates. Those that wait are still taken out. */
+    /**
+     * Takes no more updates. Those that wait are still taken out, once the caller has woken the
+     * writer.
+     */
     void close() {
         lock.lock();
         try {
@@ -266,7 +269,6 @@ final class UpdateQueue {
         } finally {
             lock.unlock();
         }
-        wake.run();
     }
 
     /** Whether it is closed and nothing waits any more. */

@@ -26,6 +26,12 @@ public final class Writer {
     /** How often a writer without work looks whether a full disk has room again. */
     private static final long IDLE_NANOS = 1_000_000_000L;
 
+    /**
+     * In async durability so much is synced before its time, since an entry of the log is drafted
+     * in memory.
+     */
+    private static final long MOST_UNSYNCED_BYTES = 16L << 20;
+
     private final UpdateQueue queue;
     private final Layers layers;
     private final Applier applier;
@@ -81,6 +87,7 @@ public final class Writer {
         if (queue.hasWork() || drain.hasEnded() || mayDrain) {
             return 0;
         }
+
         if (!layers.unsynced().isEmpty()) {
             return Math.max(0, syncDueNanos());
         }
@@ -110,7 +117,8 @@ public final class Writer {
         }
         boolean due =
                 !isAsync()
-                        || layers.unsynced().bytes() >= settings.overlayBytes()
+                        || layers.unsynced().bytes()
+                                >= Math.min(MOST_UNSYNCED_BYTES, settings.overlayBytes())
                         || syncDueNanos() <= 0
                         || batch.stream().anyMatch(Applied::needsSync);
         boolean syncs = due && !layers.unsynced().isEmpty();
@@ -147,12 +155,17 @@ public final class Writer {
         if (stuck) {
             return new Applier.Leave(false, false);
         }
-        long bytes = taken.stream().mapToLong(Work::bytes).sum();
+        long bytes = 0;
+        long deleted = 0;
+        for (Work work : taken) {
+            bytes += work.bytes();
+            deleted += work.mayUseReserve() ? work.bytes() : 0;
+        }
         boolean forWrites = hasRoom(bytes);
         if (!forWrites && layers.isOverTables() && drain.all(dots.state())) {
             forWrites = hasRoom(bytes);
         }
-        long deleted = taken.stream().filter(Work::mayUseReserve).mapToLong(Work::bytes).sum();
+
         return new Applier.Leave(forWrites, forWrites || (deleted > 0 && room.forDeletes(deleted)));
     }
 
@@ -187,7 +200,9 @@ public final class Writer {
         if (!batch.isEmpty()) {
             List<Applied> durable = batch;
             batch = List.of();
-            updates.add(durable.stream().filter(Applied::waits).count());
+            for (Applied applied : durable) {
+                updates.add(applied.waits() ? 1 : 0);
+            }
             host.post(() -> Applied.complete(durable));
         }
     }

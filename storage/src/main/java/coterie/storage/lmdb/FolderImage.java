@@ -1,5 +1,6 @@
 package coterie.storage.lmdb;
 
+import coterie.storage.core.Engine;
 import coterie.storage.core.ShardCopy;
 import coterie.storage.table.Table;
 import java.io.IOException;
@@ -11,7 +12,6 @@ import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 
 /**
  * All shards of a running node, each as it was at one moment, with all that was synced before.
@@ -29,6 +29,7 @@ public final class FolderImage implements AutoCloseable {
 
     static FolderImage of(Path folder, List<LmdbShard> shards) throws IOException {
         FolderImage image = new FolderImage();
+        List<Engine.Flush> begun = shards.stream().map(shard -> shard.engine().flush()).toList();
         try {
             for (LmdbShard shard : shards) {
                 shard.tables()
@@ -37,12 +38,11 @@ public final class FolderImage implements AutoCloseable {
                                         folder.toFile().getUsableSpace(),
                                         Math.max(1L << 36, shard.tables().endBytes())));
             }
-            List<BooleanSupplier> flushes =
-                    new ArrayList<>(shards.stream().map(shard -> shard.engine().flush()).toList());
+            List<Engine.Flush> flushes = new ArrayList<>(begun);
             long deadline = System.nanoTime() + FLUSH_PATIENCE.toNanos();
-            for (flushes.removeIf(BooleanSupplier::getAsBoolean);
+            for (flushes.removeIf(Engine.Flush::isDone);
                     !flushes.isEmpty();
-                    flushes.removeIf(BooleanSupplier::getAsBoolean)) {
+                    flushes.removeIf(Engine.Flush::isDone)) {
                 if (System.nanoTime() - deadline > 0) {
                     throw new IOException(
                             "a shard cannot store its commit log: its disk is full, or has failed");
@@ -57,6 +57,8 @@ public final class FolderImage implements AutoCloseable {
         } catch (IOException | RuntimeException e) {
             image.close();
             throw e;
+        } finally {
+            begun.forEach(Engine.Flush::close);
         }
     }
 

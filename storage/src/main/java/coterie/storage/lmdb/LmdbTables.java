@@ -55,6 +55,7 @@ final class LmdbTables implements SortedTables {
     private final long pageBytes;
     private final long mapMaxBytes;
     private volatile long mapBytes;
+    private volatile long endBytes;
 
     private LmdbTables(Env<ByteBuffer> env, long mapMaxBytes) {
         this.env = env;
@@ -70,6 +71,7 @@ final class LmdbTables implements SortedTables {
         }
         pageBytes = env.stat().pageSize;
         mapBytes = env.info().mapSize;
+        endBytes = findEndBytes();
     }
 
     /**
@@ -129,6 +131,7 @@ final class LmdbTables implements SortedTables {
             try (Txn<ByteBuffer> transaction = env.txnWrite()) {
                 changes.accept(new Changing(transaction));
                 transaction.commit();
+                endBytes = findEndBytes();
                 return;
             } catch (Env.MapFullException e) {
                 if (!grow()) {
@@ -222,16 +225,13 @@ final class LmdbTables implements SortedTables {
         return mapBytes;
     }
 
-    /** While the map may grow. */
     @Override
     public long endBytes() {
-        LmdbView writing = view(Reader.WRITER);
-        writing.lock();
-        try {
-            return (env.info().lastPageNumber + 1) * pageBytes;
-        } finally {
-            writing.unlock();
-        }
+        return endBytes;
+    }
+
+    private long findEndBytes() {
+        return (env.info().lastPageNumber + 1) * pageBytes;
     }
 
     @Override

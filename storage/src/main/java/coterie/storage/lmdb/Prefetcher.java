@@ -109,13 +109,23 @@ final class Prefetcher {
                 && isLeftToThreads(
                         lookup.table(),
                         recordKeys.apply(lookup.key()),
-                        () -> answer(lookup.read().get(), listener))) {
+                        () -> mailbox.post(() -> answer(lookup.read().get(), listener)))) {
             return;
         }
         long begun = System.nanoTime();
         T found = lookup.read().get();
         took(System.nanoTime() - begun, found == null ? 0 : lookup.sizeBytes().applyAsLong(found));
         answer(found, listener);
+    }
+
+    /**
+     * Brings in a record that the writer will read, since it would wait for those of a group one
+     * after the other.
+     */
+    void expect(Key key) {
+        if (isWary()) {
+            boolean _ = isLeftToThreads(Table.RECORDS, recordKeys.apply(key), () -> {});
+        }
     }
 
     private static <T> void answer(@Nullable T found, Consumer<T> listener) {
@@ -141,13 +151,13 @@ final class Prefetcher {
         }
     }
 
-    private boolean isLeftToThreads(Table table, byte[] recordKey, Runnable read) {
+    private boolean isLeftToThreads(Table table, byte[] recordKey, Runnable then) {
         try {
             threads.execute(() -> {
                 try {
                     fetch(table, recordKey);
                 } finally {
-                    mailbox.post(read); // what went wrong there goes wrong here, and is told
+                    then.run(); // what went wrong there goes wrong here, and is told
                 }
             });
             return true;

@@ -1,5 +1,6 @@
 package coterie.storage.lmdb;
 
+import coterie.ring.Key;
 import coterie.storage.Mailbox;
 import coterie.storage.core.Engine;
 import coterie.storage.core.Host;
@@ -93,7 +94,10 @@ final class ShardThreads implements Host {
                 await(writer);
                 turns.acquire();
                 try {
-                    if (writer.begin()) {
+                    long begun = System.nanoTime();
+                    boolean syncs = writer.begin();
+                    prefetcher.took(System.nanoTime() - begun, 0);
+                    if (syncs) {
                         writer.sync();
                     }
                 } finally {
@@ -160,6 +164,16 @@ final class ShardThreads implements Host {
     @Override
     public void wakeWriter() {
         woken.release();
+    }
+
+    @Override
+    public void wakeWriterSoon() {
+        mailbox.post(this::wakeWriter);
+    }
+
+    @Override
+    public void expect(Key key) {
+        prefetcher.expect(key);
     }
 
     @Override

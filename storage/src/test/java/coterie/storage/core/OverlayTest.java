@@ -39,6 +39,9 @@ final class OverlayTest {
                         StoredRecord record = random.nextInt(4) == 0 ? null : record(random);
                         overlay.put(entry(key, record));
                         model.put(key, record);
+                        if (random.nextInt(20) == 0) {
+                            check(overlay, model);
+                        }
                     }
                     check(overlay, model);
                 });
@@ -47,12 +50,14 @@ final class OverlayTest {
     private static void check(Overlay overlay, Map<String, @Nullable StoredRecord> model) {
         assertThat(overlay.size()).isEqualTo(model.size());
         List<String> walked = new ArrayList<>();
-        for (Overlay.Entry entry : overlay.entries()) {
+        for (Overlay.Place place : overlay.records().values()) {
+            Overlay.Entry entry = place.entry();
             String key = new String(entry.recordKey(), StandardCharsets.US_ASCII);
             walked.add(key);
             assertThat(entry.record()).isSameAs(model.get(key));
         }
         assertThat(walked).containsExactlyElementsOf(model.keySet());
+        assertThat(overlay.entries()).hasSize(model.size()).doesNotHaveDuplicates();
         int live = 0;
         for (Map.Entry<String, @Nullable StoredRecord> one : model.entrySet()) {
             StoredRecord record = one.getValue();

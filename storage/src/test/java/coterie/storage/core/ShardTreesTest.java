@@ -81,7 +81,7 @@ final class ShardTreesTest {
         ShardState clean = Objects.requireNonNull(tables.readState());
         assertThat(tables.readTrees()).hasSize(PARTITIONER.partitions());
         tables.commit(
-                new Overlay(),
+                List.of(),
                 new ShardState(
                         clean.incarnation(),
                         clean.sequence(),

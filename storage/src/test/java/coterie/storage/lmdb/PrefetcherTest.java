@@ -114,6 +114,24 @@ class PrefetcherTest {
     }
 
     @Test
+    void aWritesRecordIsFetchedOnlyWhileTheDiskIsNeeded() {
+        List<Key> fetched = new ArrayList<>();
+        prefetcher.close();
+        prefetcher =
+                prefetcher(key -> {
+                    fetched.add(key);
+                    return recordKey(key);
+                });
+        prefetcher.expect(KEY);
+        assertThat(fetched).isEmpty();
+
+        becomeWary();
+        prefetcher.expect(KEY);
+
+        assertThat(fetched).containsExactly(KEY);
+    }
+
+    @Test
     void oneSlowReadAmongManyMeansNothing() {
         for (int i = 0; i < 3; i++) {
             read(PrefetcherTest::slow);
