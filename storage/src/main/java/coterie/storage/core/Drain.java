@@ -79,7 +79,12 @@ final class Drain {
                             Math.max(stored + PIECE_ROWS, (int) (wanted * rows.size())));
             boolean isLast = end == rows.size();
             List<Overlay.Row> piece = rows.subList(stored, end);
-            tables.commit(piece, isLast ? state : null);
+            isPartial = stored > 0 || !isLast;
+            if (isLast) {
+                tables.commit(piece, state);
+            } else {
+                tables.commitPiece(piece, state.commits());
+            }
             piece.forEach(row -> overlay.surplus(-row.surplus()));
             stored = end;
             isPartial = !isLast;

@@ -320,11 +320,13 @@ final class Overlay {
         }
         Changes side = changes;
         if (side != null) {
+            List<Row> together = new ArrayList<>();
             for (Table table : Table.BESIDE) {
+                List<Row> into = table == Table.CELLS ? rows : together;
                 side.forEach(
                         table,
                         (key, row) ->
-                                rows.add(
+                                into.add(
                                         new Row(
                                                 transaction ->
                                                         Tables.put(
@@ -334,6 +336,11 @@ final class Overlay {
                                                                 row.value()),
                                                 0)));
             }
+            // A damaged log must not leave a hint without its place in the order.
+            rows.add(
+                    new Row(
+                            transaction -> together.forEach(row -> row.store().accept(transaction)),
+                            0));
         }
         return rows;
     }

@@ -111,7 +111,9 @@ final class Recovery {
                 commit(damaged && stored != null ? stored : last, damaged || stored == null);
             }
         }
-        if (last == null || tail.numbers().isEmpty()) {
+        // The last entry may have been cut short by the crash, unless a drain had begun with it.
+        damaged |= last != null && last.commits() < tables.readUnfinished();
+        if (last == null || (tail.numbers().isEmpty() && !damaged)) {
             return last;
         }
         if (damaged) {

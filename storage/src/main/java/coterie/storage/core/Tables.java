@@ -22,6 +22,8 @@ final class Tables {
 
     private static final byte[] STATE_KEY = "state".getBytes(StandardCharsets.US_ASCII);
 
+    private static final byte[] UNFINISHED_KEY = "unfinished".getBytes(StandardCharsets.US_ASCII);
+
     private final SortedTables sorted;
     private final System.Logger log;
     private final Snapshot inline;
@@ -87,7 +89,12 @@ final class Tables {
      * so that no crash can bring it back.
      */
     void begin(ShardState state) throws IOException {
-        write(state, transaction -> transaction.clear(Table.TREES));
+        write(
+                state,
+                transaction -> {
+                    transaction.clear(Table.TREES);
+                    transaction.remove(Table.SHARD, UNFINISHED_KEY);
+                });
     }
 
     /** The last commit of a clean shutdown. */
@@ -98,9 +105,39 @@ final class Tables {
                         treeRows.forEach((key, row) -> put(transaction, Table.TREES, key, row)));
     }
 
-    /** Stores rows, and with the last of an overlay's the state. */
-    void commit(List<Overlay.Row> rows, @Nullable ShardState state) throws IOException {
-        write(state, transaction -> rows.forEach(row -> row.store().accept(transaction)));
+    /** Stores the last rows of an overlay, and the state. */
+    void commit(List<Overlay.Row> rows, ShardState state) throws IOException {
+        write(
+                state,
+                transaction -> {
+                    rows.forEach(row -> row.store().accept(transaction));
+                    transaction.remove(Table.SHARD, UNFINISHED_KEY);
+                });
+    }
+
+    /**
+     * Stores some rows of the groups up to this one, and notes that a start must find all of those
+     * in the log.
+     */
+    void commitPiece(List<Overlay.Row> rows, long group) throws IOException {
+        sorted.commit(transaction -> {
+            rows.forEach(row -> row.store().accept(transaction));
+            put(
+                    transaction,
+                    Table.SHARD,
+                    UNFINISHED_KEY,
+                    ByteBuffer.allocate(Long.BYTES).putLong(group).array());
+        });
+    }
+
+    /** The last group of which they may hold a part without the rest, or 0. */
+    long readUnfinished() {
+        try (Snapshot view = writing.renew()) {
+            ByteBuffer bytes = view.get(Table.SHARD, UNFINISHED_KEY);
+            return bytes == null || bytes.remaining() < Long.BYTES
+                    ? 0
+                    : bytes.getLong(bytes.position());
+        }
     }
 
     /**
@@ -117,13 +154,10 @@ final class Tables {
                                 all.forEach((key, row) -> put(transaction, table, key, row))));
     }
 
-    private void write(@Nullable ShardState state, Consumer<Transaction> changes)
-            throws IOException {
+    private void write(ShardState state, Consumer<Transaction> changes) throws IOException {
         sorted.commit(transaction -> {
             changes.accept(transaction);
-            if (state != null) {
-                put(transaction, Table.SHARD, STATE_KEY, state.encode());
-            }
+            put(transaction, Table.SHARD, STATE_KEY, state.encode());
         });
     }
 

@@ -25,11 +25,15 @@ public final class FolderImage implements AutoCloseable {
 
     private final List<LmdbView> views = new ArrayList<>();
 
-    private FolderImage() {}
+    /** They stay open, since each further transaction would leave pages of its own. */
+    private final List<Engine.Flush> begun;
+
+    private FolderImage(List<LmdbShard> shards) {
+        begun = new ArrayList<>(shards.stream().map(shard -> shard.engine().flush()).toList());
+    }
 
     static FolderImage of(Path folder, List<LmdbShard> shards) throws IOException {
-        FolderImage image = new FolderImage();
-        List<Engine.Flush> begun = shards.stream().map(shard -> shard.engine().flush()).toList();
+        FolderImage image = new FolderImage(shards);
         try {
             for (LmdbShard shard : shards) {
                 shard.tables()
@@ -38,7 +42,7 @@ public final class FolderImage implements AutoCloseable {
                                         folder.toFile().getUsableSpace(),
                                         Math.max(1L << 36, shard.tables().endBytes())));
             }
-            List<Engine.Flush> flushes = new ArrayList<>(begun);
+            List<Engine.Flush> flushes = new ArrayList<>(image.begun);
             long deadline = System.nanoTime() + FLUSH_PATIENCE.toNanos();
             for (flushes.removeIf(Engine.Flush::isDone);
                     !flushes.isEmpty();
@@ -57,8 +61,6 @@ public final class FolderImage implements AutoCloseable {
         } catch (IOException | RuntimeException e) {
             image.close();
             throw e;
-        } finally {
-            begun.forEach(Engine.Flush::close);
         }
     }
 
@@ -87,5 +89,7 @@ public final class FolderImage implements AutoCloseable {
     @Override
     public void close() {
         views.forEach(LmdbView::close);
+        begun.forEach(Engine.Flush::close);
+        begun.clear();
     }
 }

@@ -2,13 +2,20 @@ package coterie.storage.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.ring.NodeId;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
 import coterie.storage.CoordinatedWrite;
 import coterie.storage.EngineHarness;
 import coterie.storage.EngineProbe;
+import coterie.storage.OwedChange;
+import coterie.storage.Slot;
+import coterie.storage.log.CommitLog;
+import coterie.storage.log.Segment;
 import coterie.storage.table.Table;
 import coterie.storage.version.Content;
+import java.io.IOException;
+import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
@@ -90,5 +97,50 @@ class DrainTest {
         shard.drain();
         shard.runUntil(() -> stored() > 2 * KEYS);
         assertThat(stored()).isEqualTo(2 * KEYS + Drain.PIECE_ROWS);
+    }
+
+    @Test
+    void aLogThatEndsBeforeWhatADrainHadBegunWithIsDamaged() throws IOException {
+        shard.engine().change(new OwedChange.AcknowledgeStart(List.of()), () -> {});
+        shard.restart();
+        assertThat(shard.engine().startedEmpty()).isFalse();
+        drainUpTo(1);
+        Engine.Disk disk = shard.disk().opened(StorageSettings.defaults(1));
+        for (Segment segment : disk.log().open()) {
+            segment.delete();
+        }
+        System.Logger log = System.getLogger("test");
+
+        ShardState found =
+                new Recovery(
+                                new Tables(disk.tables(), log),
+                                CommitLog.open(disk.log()),
+                                disk.space(),
+                                EngineHarness.PARTITIONER,
+                                log)
+                        .recover();
+
+        assertThat(found.startedEmpty()).isTrue();
+    }
+
+    @Test
+    void hintsReachTheTablesTogetherWithTheirOrder() {
+        for (int i = 0; i < KEYS; i++) {
+            shard.engine()
+                    .update(
+                            new Slot.Hint(new NodeId("n2"), EngineProbe.key("k" + i)),
+                            new CoordinatedWrite(
+                                    null,
+                                    new Content("a/b", new byte[1]),
+                                    0,
+                                    3,
+                                    EngineProbe.LIMITS),
+                            _ -> {});
+        }
+        drainUpTo(1);
+
+        shard.runUntil(() -> !shard.disk().table(Table.HINTS).isEmpty());
+
+        assertThat(shard.disk().table(Table.HINT_ORDER)).hasSize(KEYS);
     }
 }
