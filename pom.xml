@@ -91,6 +91,12 @@
                 <groupId>io.coterie</groupId>
                 <artifactId>coterie-consensus</artifactId>
                 <version>${project.version}</version>
+                <type>test-jar</type>
+            </dependency>
+            <dependency>
+                <groupId>io.coterie</groupId>
+                <artifactId>coterie-consensus</artifactId>
+                <version>${project.version}</version>
             </dependency>
             <dependency>
                 <groupId>io.coterie</groupId>

@@ -37,6 +37,11 @@
         </dependency>
         <dependency>
             <groupId>io.coterie</groupId>
+            <artifactId>coterie-consensus</artifactId>
+            <type>test-jar</type>
+        </dependency>
+        <dependency>
+            <groupId>io.coterie</groupId>
             <artifactId>coterie-storage</artifactId>
             <type>test-jar</type>
         </dependency>

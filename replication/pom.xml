@@ -45,6 +45,12 @@
         </dependency>
         <dependency>
             <groupId>io.coterie</groupId>
+            <artifactId>coterie-consensus</artifactId>
+            <type>test-jar</type>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>io.coterie</groupId>
             <artifactId>coterie-storage</artifactId>
             <type>test-jar</type>
             <scope>test</scope>

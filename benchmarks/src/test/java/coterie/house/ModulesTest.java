@@ -145,6 +145,27 @@ class ModulesTest {
     }
 
     @Test
+    void aNodeKnowsTheLogByItsPortAndNeitherRaftNorZab() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackages("coterie.consensus..", "coterie.replication.paxos..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("coterie.consensus.member..")
+                .check(product);
+        noClasses()
+                .that()
+                .resideOutsideOfPackage("coterie.consensus..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(
+                        "coterie.consensus.history..",
+                        "coterie.consensus.raft..",
+                        "coterie.consensus.zab..")
+                .check(product);
+    }
+
+    @Test
     void onlyTheTransportInsideReplicationKnowsVertxAndLogging() {
         noClasses()
                 .that(inModule("replication"))

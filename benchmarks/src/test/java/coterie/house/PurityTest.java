@@ -107,6 +107,10 @@ class PurityTest {
                         "coterie.ring",
                         "coterie.consensus",
                         "coterie.consensus.paxos",
+                        "coterie.consensus.member",
+                        "coterie.consensus.history",
+                        "coterie.consensus.raft",
+                        "coterie.consensus.zab",
                         "coterie.storage..",
                         "coterie.replication..")
                 .should()

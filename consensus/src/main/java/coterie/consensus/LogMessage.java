@@ -4,10 +4,14 @@ import org.jspecify.annotations.Nullable;
 
 /** What members say to each other about a log. All but this is the protocol's own affair. */
 public interface LogMessage {
+    /** The sender's; a message of another one is not listened to. */
+    Generation generation();
 
     /** Whether it asks for a vote; who may have forgotten how it voted must not answer. */
     boolean asksForVote();
 
     /** What it brings in place of all that its receiver knows, or null. */
-    @Nullable Snapshot snapshot();
+    default @Nullable Snapshot snapshot() {
+        return null;
+    }
 }

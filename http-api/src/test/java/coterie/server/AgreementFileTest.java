@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import coterie.consensus.LogState;
 import coterie.consensus.Snapshot;
-import coterie.consensus.paxos.DurableState;
-import coterie.consensus.paxos.Persist;
+import coterie.consensus.member.DurableState;
+import coterie.consensus.member.Persist;
 import coterie.replication.agreed.HostPort;
 import coterie.replication.paxos.DurableStateCodec;
 import coterie.ring.NodeId;

@@ -2,7 +2,7 @@ package coterie.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.consensus.paxos.DurableState;
+import coterie.consensus.member.DurableState;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.cluster.Agreement;
 import coterie.replication.cluster.AgreementListener;

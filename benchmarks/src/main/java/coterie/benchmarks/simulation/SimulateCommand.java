@@ -1,6 +1,7 @@
 package coterie.benchmarks.simulation;
 
 import coterie.cli.Subcommand;
+import coterie.consensus.simulation.LogProtocol;
 import coterie.replication.simulation.Fault;
 import coterie.replication.simulation.Scenario;
 import coterie.replication.simulation.Simulation;
@@ -69,6 +70,14 @@ public final class SimulateCommand implements Subcommand {
     private int changes;
 
     @Option(
+            names = "--log",
+            paramLabel = "NAME",
+            description =
+                    "By which protocol the nodes agree on those changes: ${COMPLETION-CANDIDATES}."
+                            + " Default: paxos.")
+    private LogProtocol log = LogProtocol.PAXOS;
+
+    @Option(
             names = "--fault",
             defaultValue = "NONE",
             description =
@@ -128,6 +137,9 @@ public final class SimulateCommand implements Subcommand {
                             MOST_SHARDS,
                             MOST_NODES));
         }
+        if (log != LogProtocol.PAXOS && changes <= 0) {
+            throw new ParameterException(command.commandLine(), "--log needs --changes");
+        }
         PrintWriter out = command.commandLine().getOut();
         long events = 0;
         int broken = 0;
@@ -170,7 +182,7 @@ public final class SimulateCommand implements Subcommand {
     private Simulation.Result run(long seed, PrintWriter out) {
         Scenario scenario =
                 changes > 0
-                        ? Scenario.ofChanges(seed, changes, fault)
+                        ? Scenario.ofChanges(seed, changes, fault, log)
                         : Scenario.of(seed, nodes, shards, fault);
         if (!trace) {
             return Simulation.run(scenario);
@@ -207,6 +219,7 @@ public final class SimulateCommand implements Subcommand {
                 + (shards > 0 ? " --shards " + shards : "")
                 + (nodes > 0 ? " --nodes " + nodes : "")
                 + (changes > 0 ? " --changes " + changes : "")
+                + (log != LogProtocol.PAXOS ? " --log " + log : "")
                 + (fault != Fault.NONE ? " --fault " + fault : "");
     }
 }

@@ -1,6 +1,11 @@
 package coterie.consensus.paxos;
 
 import coterie.consensus.Generation;
+import coterie.consensus.member.DurableState;
+import coterie.consensus.member.Log;
+import coterie.consensus.member.LogEvent;
+import coterie.consensus.member.Persist;
+import coterie.consensus.member.Turn;
 import coterie.consensus.paxos.PaxosMessage.Accept;
 import coterie.consensus.paxos.PaxosMessage.Accepted;
 import coterie.consensus.paxos.PaxosMessage.Confirm;
@@ -42,8 +47,8 @@ final class Acceptor {
         this.generation = state.generation();
         this.incarnation = state.incarnation();
         this.log = log;
-        this.promised = state.promised();
-        this.accepted = state.accepted();
+        this.promised = AcceptorState.of(state).promised();
+        this.accepted = AcceptorState.of(state).accepted();
     }
 
     /** The one under which its answers count. */
@@ -75,7 +80,7 @@ final class Acceptor {
     void promise(Ballot ballot, Turn turn) {
         if (promised.isBelow(ballot)) {
             promised = ballot;
-            turn.persist(new Persist.Promised(ballot));
+            turn.persist(new Persist.Voted(new AcceptorState(ballot, accepted())));
         }
     }
 
@@ -95,7 +100,7 @@ final class Acceptor {
             if (!vote.equals(before)) {
                 promised = vote.ballot();
                 accepted = vote;
-                turn.persist(new Persist.Accepted(vote));
+                turn.persist(new Persist.Voted(new AcceptorState(promised, vote)));
             }
             turn.send(proposer, new Accepted(generation, vote.slot(), promised, incarnation));
         }
@@ -118,7 +123,7 @@ final class Acceptor {
     private boolean allows(Ballot ballot, NodeId proposer, Turn turn) {
         boolean allowed = !ballot.isBelow(promised);
         if (!allowed) {
-            turn.mark(PaxosEvent.BALLOT_REFUSED);
+            turn.mark(LogEvent.BALLOT_REFUSED);
             turn.send(proposer, new Refuse(generation, log.next(), ballot, promised));
         }
         return allowed;

@@ -4,31 +4,19 @@ import coterie.consensus.Entry;
 import coterie.consensus.Generation;
 import coterie.consensus.LogMessage;
 import coterie.consensus.Slot;
-import coterie.consensus.Snapshot;
-import coterie.ring.NodeId;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the members say to each other about the log. Each message bears the sender's generation; one
- * of another generation is not listened to.
+ * What proposers and acceptors say to each other.
  *
  * <p>The names are those of Lamport, "Paxos Made Simple" (2001), §2.2: prepare and promise are
  * phase 1, accept and accepted phase 2.
  */
 public sealed interface PaxosMessage extends LogMessage {
 
-    /** The sender's. */
-    Generation generation();
-
     @Override
     default boolean asksForVote() {
         return this instanceof Question;
-    }
-
-    @Override
-    default @Nullable Snapshot snapshot() {
-        return null;
     }
 
     /** What a proposer asks the voters; its ballot bears its name. */
@@ -110,59 +98,4 @@ public sealed interface PaxosMessage extends LogMessage {
     /** This entry was chosen in that slot. Sent once to all members. */
     record Chosen(Generation generation, Slot slot, Ballot ballot, Entry entry)
             implements PaxosMessage {}
-
-    /** Propose this, please. Sent by the node that proposes it to the one that leads. */
-    record Propose(Generation generation, Entry entry) implements PaxosMessage {}
-
-    /**
-     * What was chosen from this slot on?
-     *
-     * @param slot the first that the sender has not learned
-     * @param incarnation that of the sender's acceptor, for whoever makes voters of members
-     */
-    record CatchUp(Generation generation, Slot slot, long incarnation) implements PaxosMessage {}
-
-    /**
-     * These were, a bounded number of bytes of them.
-     *
-     * @param slot that of the first
-     * @param entries one a slot, possibly none
-     * @param next the first slot that the sender has not learned
-     * @param leader who leads, as far as the sender knows
-     */
-    record Entries(
-            Generation generation,
-            Slot slot,
-            List<Entry> entries,
-            Slot next,
-            @Nullable NodeId leader)
-            implements PaxosMessage {
-        /** Copies. */
-        public Entries {
-            entries = List.copyOf(entries);
-        }
-    }
-
-    /** Too long ago: begin with this. */
-    record Install(Snapshot snapshot) implements PaxosMessage {
-        @Override
-        public Generation generation() {
-            return snapshot.generation();
-        }
-    }
-
-    /** A founder asks another: have you met me under any other incarnation? */
-    record Enrol(Generation generation, long incarnation) implements PaxosMessage {}
-
-    /**
-     * The answer, on disk.
-     *
-     * @param incarnation the one under which the asker is known from now on: its own, or an earlier
-     *     one
-     * @param own that of the sender
-     */
-    record Enrolled(Generation generation, long incarnation, long own) implements PaxosMessage {}
-
-    /** You are of a generation that is past. */
-    record Superseded(Generation generation) implements PaxosMessage {}
 }

@@ -3,9 +3,17 @@ package coterie.consensus.paxos;
 import coterie.consensus.Entry;
 import coterie.consensus.Generation;
 import coterie.consensus.Notice;
-import coterie.consensus.ProposalId;
 import coterie.consensus.Slot;
 import coterie.consensus.Voters;
+import coterie.consensus.member.Enrolment;
+import coterie.consensus.member.Leadership;
+import coterie.consensus.member.Learner;
+import coterie.consensus.member.Log;
+import coterie.consensus.member.LogEvent;
+import coterie.consensus.member.LogSettings;
+import coterie.consensus.member.Proposals;
+import coterie.consensus.member.Seat;
+import coterie.consensus.member.Turn;
 import coterie.consensus.paxos.PaxosMessage.Accept;
 import coterie.consensus.paxos.PaxosMessage.Accepted;
 import coterie.consensus.paxos.PaxosMessage.Chosen;
@@ -36,6 +44,7 @@ final class Proposer {
         LEADING
     }
 
+    private final Seat seat;
     private final NodeId self;
     private final Generation generation;
     private final Log log;
@@ -44,7 +53,7 @@ final class Proposer {
     private final Enrolment enrolment;
     private final Proposals proposals;
     private final Leadership leadership;
-    private final PaxosSettings settings;
+    private final LogSettings settings;
     private final RandomGenerator random;
 
     private Phase phase = Phase.FOLLOWING;
@@ -60,27 +69,18 @@ final class Proposer {
     private boolean adopted;
     private Confirmation confirmation;
 
-    Proposer(
-            NodeId self,
-            Generation generation,
-            Log log,
-            Acceptor acceptor,
-            Learner learner,
-            Enrolment enrolment,
-            Proposals proposals,
-            Leadership leadership,
-            PaxosSettings settings,
-            RandomGenerator random) {
-        this.self = self;
-        this.generation = generation;
-        this.log = log;
+    Proposer(Seat seat, Acceptor acceptor) {
+        this.seat = seat;
         this.acceptor = acceptor;
-        this.learner = learner;
-        this.enrolment = enrolment;
-        this.proposals = proposals;
-        this.leadership = leadership;
-        this.settings = settings;
-        this.random = random;
+        this.self = seat.self();
+        this.generation = seat.generation();
+        this.log = seat.log();
+        this.learner = seat.learner();
+        this.enrolment = seat.enrolment();
+        this.proposals = seat.proposals();
+        this.leadership = seat.leadership();
+        this.settings = seat.settings();
+        this.random = seat.random();
         this.confirmation = new Confirmation(random, 0);
     }
 
@@ -112,14 +112,14 @@ final class Proposer {
             }
             case PREPARING -> {
                 if (turn.nowNanos() - begunNanos >= settings.silenceNanos()) {
-                    giveUp(PaxosEvent.CAMPAIGN_FAILED, turn);
+                    giveUp(LogEvent.CAMPAIGN_FAILED, turn);
                 } else {
                     askAgain(turn);
                 }
             }
             case LEADING -> {
                 if (turn.nowNanos() - confirmation.sinceNanos() >= settings.silenceNanos()) {
-                    giveUp(PaxosEvent.MAJORITY_LOST, turn);
+                    giveUp(LogEvent.MAJORITY_LOST, turn);
                 } else {
                     askAgain(turn);
                     if (turn.nowNanos() - confirmation.beganNanos() >= settings.heartbeatNanos()) {
@@ -155,7 +155,7 @@ final class Proposer {
 
     void promised(NodeId voter, Promise promise, Turn turn) {
         if (phase != Phase.PREPARING || isStale(promise)) {
-            turn.mark(PaxosEvent.STALE_ANSWER);
+            turn.mark(LogEvent.STALE_ANSWER);
             return;
         }
         Vote vote = promise.accepted();
@@ -170,14 +170,14 @@ final class Proposer {
 
     private void lead(Turn turn) {
         phase = Phase.LEADING;
-        turn.mark(PaxosEvent.ELECTED);
+        turn.mark(LogEvent.ELECTED);
         leadership.heard(self, turn.nowNanos());
         confirmation = new Confirmation(random, begunNanos);
         adopted = highest != null;
         askToConfirm(turn);
         learner.announceLead(turn);
         if (highest != null) {
-            turn.mark(PaxosEvent.ENTRY_ADOPTED);
+            turn.mark(LogEvent.ENTRY_ADOPTED);
             propose(highest.entry(), turn);
         } else if (log.voters().isFounding()) {
             propose(admittingFounders(), turn);
@@ -193,12 +193,7 @@ final class Proposer {
             long met = enrolment.incarnationOf(founder);
             admitted = admitted.with(founder, promised == Voters.UNKNOWN ? met : promised);
         }
-        return new Entry.ChangeVoters(nextId(), founders, admitted);
-    }
-
-    /** A name for a proposal that is born now. */
-    ProposalId nextId() {
-        return new ProposalId(self, random.nextLong(), log.next().plus(-1));
+        return new Entry.ChangeVoters(seat.nextId(), founders, admitted);
     }
 
     /** Phase 2. */
@@ -226,7 +221,7 @@ final class Proposer {
     void accepted(NodeId voter, Accepted answer, Turn turn) {
         Entry entry = inFlight;
         if (phase != Phase.LEADING || entry == null || isStale(answer)) {
-            turn.mark(PaxosEvent.STALE_ANSWER);
+            turn.mark(LogEvent.STALE_ANSWER);
             return;
         }
         answers.add(voter, answer.incarnation());
@@ -246,9 +241,9 @@ final class Proposer {
     void refused(Refuse answer, Turn turn) {
         highestSeen = Ballot.max(highestSeen, answer.promised());
         if (phase == Phase.FOLLOWING || !answer.ballot().equals(ballot)) {
-            turn.mark(PaxosEvent.STALE_ANSWER);
+            turn.mark(LogEvent.STALE_ANSWER);
         } else if (ballot.isBelow(answer.promised())) {
-            giveUp(PaxosEvent.STEPPED_DOWN, turn);
+            giveUp(LogEvent.STEPPED_DOWN, turn);
         }
     }
 
@@ -257,8 +252,8 @@ final class Proposer {
         if (phase == Phase.LEADING && !isStale(answer)) {
             Voters admitted = log.voters().with(voter, answer.incarnation());
             if (!proposals.changesTo(admitted)) {
-                turn.mark(PaxosEvent.ADMISSION_ASKED);
-                Entry change = new Entry.ChangeVoters(nextId(), log.voters(), admitted);
+                turn.mark(LogEvent.ADMISSION_ASKED);
+                Entry change = new Entry.ChangeVoters(seat.nextId(), log.voters(), admitted);
                 proposals.relay(change, turn.nowNanos() + settings.silenceNanos(), turn);
             }
         }
@@ -305,7 +300,7 @@ final class Proposer {
             return;
         }
         if (ballot.isBelow(acceptor.promised()) || !enrolment.mayVote()) {
-            turn.mark(PaxosEvent.STEPPED_DOWN);
+            turn.mark(LogEvent.STEPPED_DOWN);
             phase = Phase.FOLLOWING;
             leadership.lost(turn.nowNanos());
             return;
@@ -315,17 +310,17 @@ final class Proposer {
             inFlight = null;
             adopted = false;
             if (phase == Phase.PREPARING || preparedAt.isBefore(log.votersSince())) {
-                turn.mark(PaxosEvent.PREPARED_ANEW);
+                turn.mark(LogEvent.PREPARED_ANEW);
                 prepare(turn);
             }
         }
-        Entry next = phase == Phase.LEADING && inFlight == null ? proposals.next() : null;
+        Entry next = phase == Phase.LEADING && inFlight == null ? proposals.next(_ -> true) : null;
         if (next != null) {
             propose(next, turn);
         }
     }
 
-    private void giveUp(PaxosEvent why, Turn turn) {
+    private void giveUp(LogEvent why, Turn turn) {
         turn.mark(why);
         phase = Phase.FOLLOWING;
         leadership.failed(turn.nowNanos());

@@ -6,6 +6,9 @@ import coterie.consensus.Generation;
 import coterie.consensus.ProposalId;
 import coterie.consensus.Slot;
 import coterie.consensus.Voters;
+import coterie.consensus.member.DurableState;
+import coterie.consensus.member.Log;
+import coterie.consensus.member.Votes;
 import coterie.ring.NodeId;
 import java.util.Collection;
 import java.util.Comparator;
@@ -108,7 +111,7 @@ public final class Recovery {
             SortedMap<NodeId, DurableState> survivors, DurableState longest) {
         Vote highest = null;
         for (DurableState survivor : survivors.values()) {
-            Vote vote = survivor.accepted();
+            Vote vote = AcceptorState.of(survivor).accepted();
             if (vote != null
                     && survivor.generation().equals(longest.generation())
                     && vote.slot().equals(longest.next())
@@ -132,8 +135,7 @@ public final class Recovery {
                                 incarnation,
                                 false,
                                 new TreeMap<>(),
-                                Ballot.NONE,
-                                null,
+                                Votes.None.NONE,
                                 longest.snapshot().in(generation),
                                 entries)));
         return states;

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import coterie.consensus.Effects;
 import coterie.consensus.Entry;
 import coterie.consensus.Generation;
+import coterie.consensus.LogMessage;
 import coterie.consensus.Slot;
 import coterie.consensus.paxos.PaxosMessage.Accept;
 import coterie.consensus.paxos.PaxosMessage.Accepted;
@@ -49,7 +50,7 @@ class AcceptorTest {
 
         Refuse refusal = new Refuse(G, S, LOW, HIGH);
         assertThat(solo.sentTo(N2)).containsExactly(refusal, refusal);
-        assertThat(solo.disk.accepted()).isNull();
+        assertThat(AcceptorState.of(solo.disk).accepted()).isNull();
     }
 
     @Test
@@ -57,7 +58,8 @@ class AcceptorTest {
         solo.hear(N3, new Accept(G, S, HIGH, Y)).hear(N2, new Accept(G, S, LOW, X));
 
         assertThat(solo.sentTo(N2)).containsExactly(new Refuse(G, S, LOW, HIGH));
-        assertThat(solo.disk.accepted()).isEqualTo(new Vote(S, HIGH, Y));
+        assertThat(AcceptorState.of(solo.disk).accepted()).isEqualTo(new Vote(S, HIGH, Y));
+        assertThat(AcceptorState.of(solo.disk).promised()).isEqualTo(HIGH);
     }
 
     @Test
@@ -86,8 +88,8 @@ class AcceptorTest {
         Effects promise = solo.node.receive(N2, new Prepare(G, S, LOW), 0);
         Effects vote = solo.node.receive(N2, new Accept(G, S, LOW, X), 0);
 
-        assertThat(promise.persist()).containsExactly(new Persist.Promised(LOW));
-        assertThat(vote.persist()).containsExactly(new Persist.Accepted(new Vote(S, LOW, X)));
+        assertThat(promise.persist()).containsExactly(Solo.stored(LOW));
+        assertThat(vote.persist()).containsExactly(Solo.stored(new Vote(S, LOW, X)));
     }
 
     @Test
@@ -109,7 +111,7 @@ class AcceptorTest {
                                         prepares
                                                 ? new Prepare(G, S, ballot)
                                                 : new Accept(G, S, ballot, entry));
-                        PaxosMessage expected = new Refuse(G, S, ballot, promised);
+                        LogMessage expected = new Refuse(G, S, ballot, promised);
                         if (!ballot.isBelow(promised)) {
                             promised = ballot;
                             accepted = prepares ? accepted : new Vote(S, ballot, entry);

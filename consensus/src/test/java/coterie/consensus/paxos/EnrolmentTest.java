@@ -8,8 +8,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.consensus.Generation;
 import coterie.consensus.Slot;
 import coterie.consensus.Voters;
-import coterie.consensus.paxos.PaxosMessage.Enrol;
-import coterie.consensus.paxos.PaxosMessage.Enrolled;
+import coterie.consensus.member.Enrolment;
+import coterie.consensus.member.LogEvent;
+import coterie.consensus.member.MemberMessage.Enrol;
+import coterie.consensus.member.MemberMessage.Enrolled;
 import coterie.consensus.paxos.PaxosMessage.Prepare;
 import org.junit.jupiter.api.Test;
 
@@ -40,7 +42,7 @@ class EnrolmentTest {
         wiped.pass(60_000);
 
         assertThat(wiped.node.mayVote()).isFalse();
-        assertThat(wiped.node.ballot()).isEqualTo(Ballot.NONE);
+        assertThat(wiped.ballot()).isEqualTo(Ballot.NONE);
     }
 
     @Test
@@ -52,7 +54,7 @@ class EnrolmentTest {
         restarted.hear(N2, new Enrol(G, EARLIER + 1));
 
         assertThat(restarted.sentTo(N2)).containsExactly(new Enrolled(G, EARLIER, OWN));
-        assertThat(restarted.events).containsExactly(PaxosEvent.ENROLMENT_REFUSED);
+        assertThat(restarted.events).containsExactly(LogEvent.ENROLMENT_REFUSED);
     }
 
     @Test

@@ -4,9 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.consensus.Bytes;
 import coterie.consensus.Generation;
+import coterie.consensus.LogMessage;
 import coterie.consensus.Slot;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
+import coterie.consensus.member.DurableState;
+import coterie.consensus.member.LogSettings;
+import coterie.consensus.member.MemberMessage;
 import coterie.ring.NodeId;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -24,7 +28,7 @@ class LeadershipTest {
 
         assertThat(voter.sentTo(Solo.N3))
                 .singleElement()
-                .isEqualTo(new PaxosMessage.Entries(G, S, List.of(), S, Solo.N1));
+                .isEqualTo(new MemberMessage.Entries(G, S, List.of(), S, Solo.N1));
     }
 
     @Test
@@ -39,7 +43,7 @@ class LeadershipTest {
         member.hear(Solo.N3, leads(Solo.N2));
         assertThat(member.node.leader(member.nowNanos)).isEqualTo(Solo.N3);
 
-        member.pass(PaxosSettings.DEFAULT.pollNanos() / Solo.MILLIS);
+        member.pass(LogSettings.DEFAULT.pollNanos() / Solo.MILLIS);
         member.hear(Solo.N3, leads(Solo.N2));
         assertThat(member.node.leader(member.nowNanos)).isEqualTo(Solo.N2);
     }
@@ -49,7 +53,7 @@ class LeadershipTest {
                 DurableState.fresh(Snapshot.founding(voters, Bytes.EMPTY), Solo.INCARNATION));
     }
 
-    private static PaxosMessage leads(NodeId leader) {
-        return new PaxosMessage.Entries(G, S, List.of(), S, leader);
+    private static LogMessage leads(NodeId leader) {
+        return new MemberMessage.Entries(G, S, List.of(), S, leader);
     }
 }

@@ -14,6 +14,11 @@ import coterie.consensus.ProposalId;
 import coterie.consensus.Slot;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
+import coterie.consensus.member.DurableState;
+import coterie.consensus.member.Log;
+import coterie.consensus.member.LogEvent;
+import coterie.consensus.member.LogSettings;
+import coterie.consensus.member.Persist;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
 import java.util.ArrayList;
@@ -115,7 +120,7 @@ class LogTest {
 
     @Test
     void aLogIsTruncatedAtTwiceTheEntriesThatAreKept() {
-        PaxosSettings settings = PaxosSettings.DEFAULT;
+        LogSettings settings = LogSettings.DEFAULT;
         Solo solo = new Solo(Solo.voting());
         List<Entry> entries = new ArrayList<>();
         for (int i = 1; i <= 2 * settings.keptEntries(); i++) {
@@ -135,7 +140,7 @@ class LogTest {
 
         assertThat(solo.disk.entries()).hasSize(settings.keptEntries());
         assertThat(solo.disk.snapshot().slot()).isEqualTo(new Slot(entries.size()));
-        assertThat(solo.events).contains(PaxosEvent.LOG_TRUNCATED);
+        assertThat(solo.events).contains(LogEvent.LOG_TRUNCATED);
         assertThat(new Solo(solo.disk).applied).containsExactly(String.join(",", solo.applied));
     }
 
@@ -146,12 +151,12 @@ class LogTest {
         SortedMap<Slot, Entry> entries = new TreeMap<>();
         entries.put(new Slot(1), vote.entry());
 
-        state = state.with(new Persist.Promised(new Ballot(1, N1)));
-        state = state.with(new Persist.Accepted(vote));
-        assertThat(state.promised()).isEqualTo(vote.ballot());
+        state = state.with(Solo.stored(new Ballot(1, N1)));
+        state = state.with(Solo.stored(vote));
+        assertThat(AcceptorState.of(state).promised()).isEqualTo(vote.ballot());
         state = state.with(new Persist.Chosen(vote.slot(), vote.entry()));
 
-        assertThat(state.accepted()).isNull();
+        assertThat(AcceptorState.of(state).accepted()).isNull();
         assertThat(state.entries()).isEqualTo(entries);
         assertThat(state.next()).isEqualTo(new Slot(2));
         assertThat(new Solo(state).applied).containsExactly("", "x");

@@ -15,24 +15,28 @@ import coterie.consensus.Bytes;
 import coterie.consensus.Effects;
 import coterie.consensus.Entry;
 import coterie.consensus.Generation;
+import coterie.consensus.LogMessage;
 import coterie.consensus.Notice;
 import coterie.consensus.ProposalId;
 import coterie.consensus.ProposalOutcome;
 import coterie.consensus.Slot;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
+import coterie.consensus.member.DurableState;
+import coterie.consensus.member.LogEvent;
+import coterie.consensus.member.LogSettings;
+import coterie.consensus.member.MemberMessage.CatchUp;
+import coterie.consensus.member.MemberMessage.Entries;
+import coterie.consensus.member.MemberMessage.Install;
+import coterie.consensus.member.MemberMessage.Propose;
+import coterie.consensus.member.MemberMessage.Superseded;
 import coterie.consensus.paxos.PaxosMessage.Accept;
 import coterie.consensus.paxos.PaxosMessage.Accepted;
-import coterie.consensus.paxos.PaxosMessage.CatchUp;
 import coterie.consensus.paxos.PaxosMessage.Chosen;
 import coterie.consensus.paxos.PaxosMessage.Confirm;
 import coterie.consensus.paxos.PaxosMessage.Confirmed;
-import coterie.consensus.paxos.PaxosMessage.Entries;
-import coterie.consensus.paxos.PaxosMessage.Install;
 import coterie.consensus.paxos.PaxosMessage.Prepare;
 import coterie.consensus.paxos.PaxosMessage.Promise;
-import coterie.consensus.paxos.PaxosMessage.Propose;
-import coterie.consensus.paxos.PaxosMessage.Superseded;
 import coterie.consensus.paxos.PaxosMessage.Unadmitted;
 import coterie.ring.NodeId;
 import java.util.ArrayList;
@@ -47,7 +51,7 @@ class PaxosNodeTest {
 
     private final Solo solo = new Solo(Solo.voting());
 
-    private void dropsAndCounts(PaxosEvent event, NodeId from, PaxosMessage message) {
+    private void dropsAndCounts(LogEvent event, NodeId from, LogMessage message) {
         DurableState before = solo.disk;
         solo.fresh().hear(from, message);
 
@@ -61,47 +65,46 @@ class PaxosNodeTest {
     void questionsOfThoseWhoDoNotVoteAreDropped() {
         Ballot theirs = new Ballot(9, STRANGER);
 
-        dropsAndCounts(PaxosEvent.NOT_A_VOTER, STRANGER, new Prepare(G, S, theirs));
+        dropsAndCounts(LogEvent.NOT_A_VOTER, STRANGER, new Prepare(G, S, theirs));
         dropsAndCounts(
-                PaxosEvent.NOT_A_VOTER, STRANGER, new Accept(G, S, theirs, command(N2, 1, "x")));
-        dropsAndCounts(PaxosEvent.NOT_A_VOTER, STRANGER, new Confirm(G, S, theirs, 1));
+                LogEvent.NOT_A_VOTER, STRANGER, new Accept(G, S, theirs, command(N2, 1, "x")));
+        dropsAndCounts(LogEvent.NOT_A_VOTER, STRANGER, new Confirm(G, S, theirs, 1));
         dropsAndCounts(
-                PaxosEvent.NOT_A_VOTER, STRANGER, new Chosen(G, S, theirs, command(N2, 1, "x")));
-        dropsAndCounts(PaxosEvent.NOT_A_VOTER, STRANGER, new Propose(G, command(STRANGER, 1, "x")));
+                LogEvent.NOT_A_VOTER, STRANGER, new Chosen(G, S, theirs, command(N2, 1, "x")));
+        dropsAndCounts(LogEvent.NOT_A_VOTER, STRANGER, new Propose(G, command(STRANGER, 1, "x")));
         dropsAndCounts(
-                PaxosEvent.NOT_A_VOTER,
+                LogEvent.NOT_A_VOTER,
                 STRANGER,
                 new Entries(G, S, List.of(command(N2, 1, "x")), S.plus(1), null));
-        dropsAndCounts(PaxosEvent.NOT_A_VOTER, STRANGER, new Install(Snapshot.NOTHING.in(G)));
+        dropsAndCounts(LogEvent.NOT_A_VOTER, STRANGER, new Install(Snapshot.NOTHING.in(G)));
     }
 
     @Test
     void ballotsAndProposalsInTheNameOfOthersAreDropped() {
         Ballot n3s = new Ballot(9, N3);
 
-        dropsAndCounts(PaxosEvent.FORGED_BALLOT, N2, new Prepare(G, S, n3s));
-        dropsAndCounts(PaxosEvent.FORGED_BALLOT, N2, new Chosen(G, S, n3s, command(N2, 1, "x")));
-        dropsAndCounts(PaxosEvent.FORGED_BALLOT, N2, promise(S, n3s));
-        dropsAndCounts(PaxosEvent.FORGED_BALLOT, N2, promise(S, new Ballot(9, N1)));
-        dropsAndCounts(PaxosEvent.FORGED_PROPOSAL, N2, new Propose(G, command(N3, 1, "x")));
+        dropsAndCounts(LogEvent.FORGED_BALLOT, N2, new Prepare(G, S, n3s));
+        dropsAndCounts(LogEvent.FORGED_BALLOT, N2, new Chosen(G, S, n3s, command(N2, 1, "x")));
+        dropsAndCounts(LogEvent.FORGED_BALLOT, N2, promise(S, n3s));
+        dropsAndCounts(LogEvent.FORGED_BALLOT, N2, promise(S, new Ballot(9, N1)));
+        dropsAndCounts(LogEvent.FORGED_PROPOSAL, N2, new Propose(G, command(N3, 1, "x")));
     }
 
     @Test
     void answersThatNobodyAskedForAreDropped() {
         solo.lead();
-        Ballot mine = solo.node.ballot();
+        Ballot mine = solo.ballot();
 
-        dropsAndCounts(PaxosEvent.STALE_ANSWER, N2, promise(S, mine));
-        dropsAndCounts(PaxosEvent.STALE_ANSWER, N2, accepted(S, mine));
-        dropsAndCounts(PaxosEvent.IMPOSSIBLE_SLOT, N2, accepted(S.next(), mine));
-        dropsAndCounts(PaxosEvent.NOT_A_VOTER, STRANGER, accepted(S, mine));
-        dropsAndCounts(PaxosEvent.UNADMITTED_VOTE, N2, new Accepted(G, S, mine, OTHER + 99));
-        dropsAndCounts(
-                PaxosEvent.OTHER_GENERATION, N2, new Superseded(Generation.FIRST.next(7)), 1);
+        dropsAndCounts(LogEvent.STALE_ANSWER, N2, promise(S, mine));
+        dropsAndCounts(LogEvent.STALE_ANSWER, N2, accepted(S, mine));
+        dropsAndCounts(LogEvent.IMPOSSIBLE_SLOT, N2, accepted(S.next(), mine));
+        dropsAndCounts(LogEvent.NOT_A_VOTER, STRANGER, accepted(S, mine));
+        dropsAndCounts(LogEvent.UNADMITTED_VOTE, N2, new Accepted(G, S, mine, OTHER + 99));
+        dropsAndCounts(LogEvent.OTHER_GENERATION, N2, new Superseded(Generation.FIRST.next(7)), 1);
     }
 
     /** One message goes out: it asks what it has missed. */
-    private void dropsAndCounts(PaxosEvent event, NodeId from, PaxosMessage message, int sent) {
+    private void dropsAndCounts(LogEvent event, NodeId from, LogMessage message, int sent) {
         solo.fresh().hear(from, message);
         assertThat(solo.events).containsExactly(event);
         assertThat(solo.sent).hasSize(sent);
@@ -117,7 +120,7 @@ class PaxosNodeTest {
                         .with(new NodeId("n5"), 5);
         Solo node = new Solo(DurableState.fresh(Snapshot.founding(five, Bytes.EMPTY), INCARNATION));
         node.pass(3_000);
-        Ballot mine = node.node.ballot();
+        Ballot mine = node.ballot();
 
         node.hear(N2, promise(S, mine)).hear(N2, promise(S, mine)).hear(N2, promise(S, mine));
         assertThat(node.node.isLeading()).isFalse();
@@ -129,12 +132,12 @@ class PaxosNodeTest {
     @Test
     void aVoteOfAnAcceptorThatIsGoneDoesNotCount() {
         solo.pass(3_000);
-        Ballot mine = solo.node.ballot();
+        Ballot mine = solo.ballot();
 
         solo.hear(N2, new Promise(G, S, mine, OTHER + 99, null));
 
         assertThat(solo.node.isLeading()).isFalse();
-        assertThat(solo.events).contains(PaxosEvent.UNADMITTED_VOTE);
+        assertThat(solo.events).contains(LogEvent.UNADMITTED_VOTE);
     }
 
     @Test
@@ -142,7 +145,7 @@ class PaxosNodeTest {
         Entry low = command(N2, 1, "low");
         Entry high = command(N3, 2, "high");
         solo.hear(N2, new Accept(G, S, new Ballot(1, N2), low)).fresh().pass(10_000);
-        Ballot mine = solo.node.ballot();
+        Ballot mine = solo.ballot();
 
         solo.hear(N3, new Promise(G, S, mine, OTHER + 1, new Vote(S, new Ballot(2, N3), high)));
 
@@ -152,7 +155,7 @@ class PaxosNodeTest {
     @Test
     void aLeaderAsksForPromisesOnceAndForEachEntryOnce() {
         solo.lead().fresh();
-        Ballot mine = solo.node.ballot();
+        Ballot mine = solo.ballot();
 
         for (int i = 1; i <= 3; i++) {
             Slot slot = new Slot(i);
@@ -175,31 +178,31 @@ class PaxosNodeTest {
             effects = solo.node.tick(now);
         }
 
-        assertThat(effects.persist()).containsExactly(new Persist.Promised(solo.node.ballot()));
+        assertThat(effects.persist()).containsExactly(Solo.stored(solo.ballot()));
         assertThat(effects.then().sends()).extracting(Effects.Send::to).containsExactly(N1, N2, N3);
     }
 
     @Test
     void aRestartedProposerUsesAHigherBallot() {
         solo.pass(3_000);
-        Ballot before = solo.node.ballot();
+        Ballot before = solo.ballot();
 
         Solo restarted = new Solo(solo.disk).pass(3_000);
 
-        assertThat(before.isBelow(restarted.node.ballot())).isTrue();
+        assertThat(before.isBelow(restarted.ballot())).isTrue();
     }
 
     @Test
     void aLeaderThatStoodStillForAMinuteLeadsNoLonger() {
         solo.lead();
-        assertThat(solo.node.confirmedSinceNanos()).isPresent();
+        assertThat(solo.proposer().confirmedSinceNanos()).isNotNull();
         solo.nowNanos += 60_000 * Solo.MILLIS;
 
         solo.fresh().act(solo.node.tick(solo.nowNanos));
 
         assertThat(solo.node.isLeading()).isFalse();
-        assertThat(solo.node.confirmedSinceNanos()).isEmpty();
-        assertThat(solo.events).contains(PaxosEvent.MAJORITY_LOST);
+        assertThat(solo.proposer().confirmedSinceNanos()).isNull();
+        assertThat(solo.events).contains(LogEvent.MAJORITY_LOST);
     }
 
     @Test
@@ -220,7 +223,7 @@ class PaxosNodeTest {
         assertThat(solo.notices)
                 .containsExactly(
                         new Notice.LeadershipConfirmed(
-                                solo.node.ballot().round(), solo.node.next(), asked));
+                                solo.ballot().round(), solo.node.next(), asked));
     }
 
     private Confirm confirmSentTo(NodeId peer) {
@@ -243,7 +246,7 @@ class PaxosNodeTest {
     void aVoterWithoutItsDiskIsAdmittedByTheLog() {
         solo.lead().fresh();
 
-        solo.hear(N2, new Unadmitted(G, S, solo.node.ballot(), 0xdd));
+        solo.hear(N2, new Unadmitted(G, S, solo.ballot(), 0xdd));
 
         assertThat(solo.sentTo(N3))
                 .singleElement()
@@ -267,7 +270,7 @@ class PaxosNodeTest {
 
         assertThat(node.sentTo(N2))
                 .containsExactly(new Unadmitted(G, S, new Ballot(3, N2), INCARNATION + 1));
-        assertThat(node.pass(60_000).node.ballot()).isEqualTo(Ballot.NONE);
+        assertThat(node.pass(60_000).ballot()).isEqualTo(Ballot.NONE);
     }
 
     @Test
@@ -277,7 +280,7 @@ class PaxosNodeTest {
         solo.act(solo.node.forgot(solo.nowNanos));
 
         assertThat(solo.node.mayVote()).isFalse();
-        assertThat(solo.disk.promised()).isEqualTo(Ballot.NONE);
+        assertThat(AcceptorState.of(solo.disk).promised()).isEqualTo(Ballot.NONE);
         assertThat(solo.disk.incarnation())
                 .isNotEqualTo(INCARNATION)
                 .isEqualTo(solo.node.incarnationOf(N1));
@@ -286,7 +289,7 @@ class PaxosNodeTest {
     @Test
     void proposalsBeyondTheLimitAreRefused() {
         List<ProposalId> ids = new ArrayList<>();
-        for (int i = 0; i <= PaxosSettings.DEFAULT.pendingProposals(); i++) {
+        for (int i = 0; i <= LogSettings.DEFAULT.pendingProposals(); i++) {
             Entry entry = new Entry.Command(solo.node.nextId(), Bytes.EMPTY);
             ids.add(entry.id());
             solo.act(solo.node.propose(entry, TIMEOUT_NANOS, solo.nowNanos));
@@ -295,7 +298,7 @@ class PaxosNodeTest {
         assertThat(solo.notices)
                 .containsExactly(
                         new ProposalOutcome.Refused(ids.getLast(), ProposalOutcome.Cause.FULL));
-        assertThat(solo.events).containsExactly(PaxosEvent.PROPOSALS_FULL);
+        assertThat(solo.events).containsExactly(LogEvent.PROPOSALS_FULL);
     }
 
     @Test
@@ -331,7 +334,7 @@ class PaxosNodeTest {
         Entry theirs = command(n5, 5, "theirs");
         Slot second = S.next();
         solo.lead().fresh();
-        Ballot mine = solo.node.ballot();
+        Ballot mine = solo.ballot();
 
         Entry change = new Entry.ChangeVoters(solo.node.nextId(), before, after);
         Entry own = new Entry.Command(solo.node.nextId(), Bytes.ofText("own"));
@@ -343,7 +346,7 @@ class PaxosNodeTest {
 
         Vote vote = new Vote(second, new Ballot(1, n5), theirs);
         solo.hear(N2, new Promise(G, second, mine, OTHER, null));
-        assertThat(solo.events).contains(PaxosEvent.NOT_A_VOTER);
+        assertThat(solo.events).contains(LogEvent.NOT_A_VOTER);
         solo.hear(n5, new Promise(G, second, mine, 5, vote));
         assertThat(solo.sentTo(n4)).contains(new Accept(G, second, mine, theirs));
     }
@@ -370,9 +373,9 @@ class PaxosNodeTest {
         assertThat(node.sentTo(N2))
                 .containsExactly(
                         new Superseded(later), new Install(Solo.voting().snapshot().in(later)));
-        assertThat(node.disk.promised()).isEqualTo(Ballot.NONE);
+        assertThat(AcceptorState.of(node.disk).promised()).isEqualTo(Ballot.NONE);
         assertThat(node.events)
-                .containsExactly(PaxosEvent.OTHER_GENERATION, PaxosEvent.OTHER_GENERATION);
+                .containsExactly(LogEvent.OTHER_GENERATION, LogEvent.OTHER_GENERATION);
     }
 
     @Test
@@ -391,6 +394,6 @@ class PaxosNodeTest {
         assertThat(solo.node.next()).isEqualTo(new Slot(10));
         assertThat(solo.node.mayVote()).isFalse();
         assertThat(solo.disk.incarnation()).isNotEqualTo(INCARNATION);
-        assertThat(solo.events).contains(PaxosEvent.GENERATION_ADOPTED);
+        assertThat(solo.events).contains(LogEvent.GENERATION_ADOPTED);
     }
 }

@@ -12,6 +12,9 @@ import coterie.consensus.Bytes;
 import coterie.consensus.Entry;
 import coterie.consensus.Generation;
 import coterie.consensus.Slot;
+import coterie.consensus.member.DurableState;
+import coterie.consensus.member.MemberMessage;
+import coterie.consensus.member.Persist;
 import coterie.ring.NodeId;
 import java.util.List;
 import java.util.Objects;
@@ -47,7 +50,7 @@ class RecoveryTest {
     }
 
     private static DurableState voted(DurableState state, Ballot ballot, Entry entry) {
-        return state.with(new Persist.Accepted(new Vote(state.next(), ballot, entry)));
+        return state.with(Solo.stored(new Vote(state.next(), ballot, entry)));
     }
 
     @Test
@@ -102,8 +105,8 @@ class RecoveryTest {
                         Generation.FIRST, recovered.node.next(), new Ballot(99, N3)));
 
         assertThat(recovered.sentTo(N3))
-                .containsExactly(new PaxosMessage.Superseded(recovered.node.generation()));
-        assertThat(recovered.disk.promised()).isEqualTo(Ballot.NONE);
+                .containsExactly(new MemberMessage.Superseded(recovered.node.generation()));
+        assertThat(AcceptorState.of(recovered.disk).promised()).isEqualTo(Ballot.NONE);
     }
 
     @Test

@@ -4,12 +4,17 @@ import coterie.consensus.Bytes;
 import coterie.consensus.Effects;
 import coterie.consensus.Entry;
 import coterie.consensus.Generation;
+import coterie.consensus.LogMessage;
 import coterie.consensus.Notice;
 import coterie.consensus.ProposalId;
 import coterie.consensus.Slot;
 import coterie.consensus.Snapshot;
 import coterie.consensus.StateMachine;
 import coterie.consensus.Voters;
+import coterie.consensus.member.DurableState;
+import coterie.consensus.member.LogNode;
+import coterie.consensus.member.LogSettings;
+import coterie.consensus.member.Persist;
 import coterie.ring.NodeId;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -36,17 +41,19 @@ final class Solo implements StateMachine {
     final List<Notice> notices = new ArrayList<>();
     final List<Enum<?>> events = new ArrayList<>();
     final List<String> applied = new ArrayList<>();
-    final PaxosNode node;
+    final LogNode node;
     DurableState disk;
     long nowNanos;
 
     Solo(DurableState state) {
-        this(state, PaxosSettings.DEFAULT);
+        this(state, LogSettings.DEFAULT);
     }
 
-    Solo(DurableState state, PaxosSettings settings) {
+    Solo(DurableState state, LogSettings settings) {
         disk = state;
-        node = new PaxosNode(N1, state, this, settings, new SplittableRandom(1), nowNanos);
+        node =
+                new LogNode(
+                        Paxos::new, N1, state, this, settings, new SplittableRandom(1), nowNanos);
     }
 
     /** Three voters that have all been admitted; slot 1 is next. */
@@ -73,7 +80,7 @@ final class Solo implements StateMachine {
         return this;
     }
 
-    Solo hear(NodeId from, PaxosMessage message) {
+    Solo hear(NodeId from, LogMessage message) {
         act(node.receive(from, message, nowNanos));
         return this;
     }
@@ -104,10 +111,10 @@ final class Solo implements StateMachine {
     }
 
     /** What it sent to one of them. */
-    List<PaxosMessage> sentTo(NodeId peer) {
+    List<LogMessage> sentTo(NodeId peer) {
         return sent.stream()
                 .filter(send -> send.to().equals(peer))
-                .map(send -> (PaxosMessage) send.message())
+                .map(send -> send.message())
                 .toList();
     }
 
@@ -115,7 +122,7 @@ final class Solo implements StateMachine {
     Solo lead() {
         while (!node.isLeading()) {
             pass(50);
-            for (PaxosMessage message : sentTo(N2)) {
+            for (LogMessage message : sentTo(N2)) {
                 if (message instanceof PaxosMessage.Prepare prepare) {
                     hear(N2, promise(prepare.slot(), prepare.ballot()));
                     break;
@@ -152,5 +159,21 @@ final class Solo implements StateMachine {
     @Override
     public Collection<NodeId> members() {
         return List.of(N1, N2, N3);
+    }
+
+    Proposer proposer() {
+        return ((Paxos) node.voter()).proposer();
+    }
+
+    Ballot ballot() {
+        return proposer().ballot();
+    }
+
+    static Persist stored(Ballot promised) {
+        return new Persist.Voted(new AcceptorState(promised, null));
+    }
+
+    static Persist stored(Vote vote) {
+        return new Persist.Voted(new AcceptorState(vote.ballot(), vote));
     }
 }

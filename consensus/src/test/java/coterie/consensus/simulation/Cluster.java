@@ -1,9 +1,10 @@
 package coterie.consensus.simulation;
 
+import coterie.consensus.LogMessage;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
+import coterie.consensus.member.LogSettings;
 import coterie.consensus.paxos.PaxosMessage;
-import coterie.consensus.paxos.PaxosSettings;
 import coterie.ring.NodeId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -12,29 +13,31 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /** The hosts, and the network between them. */
 final class Cluster {
 
+    final LogProtocol protocol;
     final Schedule schedule;
-    final PaxosSettings settings;
+    final LogSettings settings;
     final Fault fault;
     final Snapshot founding;
     final List<NodeId> members;
     private final Map<NodeId, Host> hosts = new LinkedHashMap<>();
-    private final SplittableRandom network;
+
     private final Witness witness;
     private final Set<NodeId> cut = new TreeSet<>();
-    private double loss;
-    private long quickestNanos;
-    private long slowestNanos;
+    private Network network;
+    private Predicate<LogMessage> dropped;
 
     Cluster(
+            LogProtocol protocol,
             Schedule schedule,
             int founders,
             int joiners,
-            PaxosSettings settings,
+            LogSettings settings,
             Fault fault,
             SplittableRandom random,
             Witness witness) {
@@ -42,7 +45,10 @@ final class Cluster {
         this.settings = settings;
         this.fault = fault;
         this.witness = witness;
-        this.network = random.split();
+        this.protocol = protocol;
+        this.network = new Network(schedule, random.split(), 0, 0, 0);
+        this.dropped =
+                message -> fault == Fault.LOSES_PREPARE && message instanceof PaxosMessage.Prepare;
         members =
                 IntStream.rangeClosed(1, founders + joiners)
                         .mapToObj(i -> new NodeId("n" + i))
@@ -73,9 +79,12 @@ final class Cluster {
 
     /** How long messages take, and how many are lost or doubled. */
     void network(double newLoss, long quickest, long slowest) {
-        loss = newLoss;
-        quickestNanos = quickest;
-        slowestNanos = slowest;
+        network = new Network(schedule, network.random(), newLoss, quickest, slowest);
+    }
+
+    /** From now on these messages are lost. */
+    void drop(Predicate<LogMessage> some) {
+        dropped = some;
     }
 
     /** From now on those can reach each other only, and the others each other. */
@@ -84,20 +93,12 @@ final class Cluster {
         cut.addAll(nodes);
     }
 
-    void send(NodeId from, NodeId to, PaxosMessage message) {
+    void send(NodeId from, NodeId to, LogMessage message) {
         boolean lost =
-                cut.contains(from) != cut.contains(to)
-                        || network.nextDouble() < loss
-                        || (fault == Fault.LOSES_PREPARE
-                                && message instanceof PaxosMessage.Prepare);
+                cut.contains(from) != cut.contains(to) || network.loses() || dropped.test(message);
         witness.sent(from, to, message, lost);
         if (!lost) {
-            int copies = network.nextDouble() < loss / 2 ? 2 : 1;
-            for (int i = 0; i < copies; i++) {
-                schedule.after(
-                        quickestNanos + network.nextLong(Math.max(1, slowestNanos - quickestNanos)),
-                        () -> host(to).hear(from, message));
-            }
+            network.deliver(() -> host(to).hear(from, message));
         }
     }
 }

@@ -30,5 +30,29 @@ enum Fault {
     /** What may yet be chosen is said to have no effect. */
     DENIES_UNKNOWN,
     /** Nobody ever hears of a new ballot. */
-    LOSES_PREPARE
+    LOSES_PREPARE,
+    /** A server of Raft gives its vote to whoever asks in its term. */
+    RAFT_VOTES_TWICE,
+    /** It votes for a candidate whose history is behind its own. */
+    RAFT_VOTES_FOR_SHORTER,
+    /** It restarts without the items that it has acknowledged and not seen committed. */
+    RAFT_FORGETS_ITEMS,
+    /** It acknowledges the items of a leader whose term is over. */
+    RAFT_FOLLOWS_OLD_TERM,
+    /** It takes each item that it is sent for committed. */
+    RAFT_COMMITS_ON_RECEIPT,
+    /** Its leader counts the copies of an earlier term's item as it counts those of its own. */
+    RAFT_COMMITS_OLD_TERM,
+    /** A candidate of ZAB goes on although a supporter has a more recent history. */
+    ZAB_IGNORES_RECENCY,
+    /** A process promises one epoch to two candidates. */
+    ZAB_PROMISES_TWICE,
+    /** It stores a new epoch as its current one before the history of that epoch. */
+    ZAB_EPOCH_WITHOUT_HISTORY,
+    /** It restarts without the proposals that it has acknowledged and not delivered. */
+    ZAB_FORGETS_PROPOSALS,
+    /** It acknowledges proposals of an epoch before the one that it has promised. */
+    ZAB_FOLLOWS_OLD_EPOCH,
+    /** It takes a commit for one of all that it has. */
+    ZAB_DELIVERS_ALL
 }

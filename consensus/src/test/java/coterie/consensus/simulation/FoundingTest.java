@@ -4,19 +4,29 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.consensus.Bytes;
 import coterie.consensus.Entry;
-import coterie.consensus.paxos.PaxosNode;
+import coterie.consensus.member.LogNode;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** How three founders begin, when one comes late and one loses its disk. */
+@ParameterizedClass
+@EnumSource(LogProtocol.class)
 class FoundingTest {
+    private final LogProtocol protocol;
 
     private final Schedule schedule = new Schedule();
     private final Judge judge = new Judge(schedule::now);
 
+    FoundingTest(LogProtocol protocol) {
+        this.protocol = protocol;
+    }
+
     private Cluster founders(int number, Fault fault) {
         Cluster cluster =
                 new Cluster(
+                        protocol,
                         schedule,
                         number,
                         0,
@@ -37,7 +47,7 @@ class FoundingTest {
     }
 
     private static boolean mayVote(Host host) {
-        PaxosNode node = host.node();
+        LogNode node = host.node();
         return node != null && node.mayVote();
     }
 

@@ -2,14 +2,14 @@ package coterie.consensus.simulation;
 
 import coterie.consensus.Effects;
 import coterie.consensus.Entry;
+import coterie.consensus.LogMessage;
 import coterie.consensus.LogState;
 import coterie.consensus.Notice;
 import coterie.consensus.Snapshot;
-import coterie.consensus.paxos.DurableState;
-import coterie.consensus.paxos.PaxosEvent;
-import coterie.consensus.paxos.PaxosMessage;
-import coterie.consensus.paxos.PaxosNode;
-import coterie.consensus.paxos.Persist;
+import coterie.consensus.member.DurableState;
+import coterie.consensus.member.LogEvent;
+import coterie.consensus.member.LogNode;
+import coterie.consensus.member.Persist;
 import coterie.ring.NodeId;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -36,9 +36,10 @@ final class Host {
     private long syncNanos = 1;
     private boolean steadySync;
     private @Nullable DurableState disk;
-    private @Nullable PaxosNode node;
+    private @Nullable LogNode node;
     private Ledger ledger;
     private int life;
+    private long syncs;
     private long pausedUntilNanos;
 
     Host(NodeId self, boolean founder, Cluster cluster, SplittableRandom random, Witness witness) {
@@ -70,12 +71,16 @@ final class Host {
     }
 
     /** The node, while it runs. */
-    @Nullable PaxosNode node() {
+    @Nullable LogNode node() {
         return node;
     }
 
     boolean isUp() {
         return node != null;
+    }
+
+    long syncs() {
+        return syncs;
     }
 
     Ledger ledger() {
@@ -98,7 +103,8 @@ final class Host {
         ledger = new Ledger(cluster.members);
         pausedUntilNanos = cluster.schedule.now();
         node =
-                new PaxosNode(
+                new LogNode(
+                        cluster.protocol,
                         self,
                         state,
                         ledger,
@@ -172,10 +178,10 @@ final class Host {
         disk = disk == null ? null : sabotage.wiped(disk, cluster.founding);
     }
 
-    void hear(NodeId from, PaxosMessage message) {
+    void hear(NodeId from, LogMessage message) {
         if (node != null) {
             whenAwake(() -> {
-                PaxosMessage heard = sabotage.heard(message);
+                LogMessage heard = sabotage.heard(message);
                 act(running ->
                         sabotage.answering(
                                 heard,
@@ -186,8 +192,8 @@ final class Host {
         }
     }
 
-    void propose(Function<PaxosNode, @Nullable Entry> proposal, long timeoutNanos) {
-        PaxosNode running = node;
+    void propose(Function<LogNode, @Nullable Entry> proposal, long timeoutNanos) {
+        LogNode running = node;
         Entry entry = running == null ? null : proposal.apply(running);
         if (entry != null) {
             witness.happened(self, "proposes " + Shorthand.of(entry));
@@ -199,11 +205,12 @@ final class Host {
         act(running -> running.confirm(cluster.schedule.now()));
     }
 
-    private void act(Function<PaxosNode, Effects> input) {
-        PaxosNode running = node;
+    private void act(Function<LogNode, Effects> input) {
+        LogNode running = node;
         if (running == null) {
             return;
         }
+        boolean led = running.isLeading();
         Effects effects;
         try {
             effects = input.apply(running);
@@ -212,12 +219,11 @@ final class Host {
             crash();
             return;
         }
-        effects.then().sends().stream()
-                .map(Effects.Send::message)
-                .filter(PaxosMessage.Chosen.class::isInstance)
-                .map(PaxosMessage.Chosen.class::cast)
-                .distinct()
-                .forEach(chosen -> witness.decided(self, chosen));
+        for (Notice notice : effects.then().notices()) {
+            if (led && notice instanceof Notice.Learned learned) {
+                witness.decided(self, learned);
+            }
+        }
         if (!effects.isEmpty()) {
             enqueue(effects);
         }
@@ -249,6 +255,7 @@ final class Host {
                         if (ofLife == life) {
                             Effects written = waiting.removeFirst();
                             written.persist().forEach(this::store);
+                            syncs++;
                             if (!sabotage.sendsEarly()) {
                                 carryOut(written.then());
                             }
@@ -267,12 +274,12 @@ final class Host {
     }
 
     private void carryOut(Effects.Then then) {
-        then.events().forEach(event -> witness.counted(self, (PaxosEvent) event));
+        then.events().forEach(event -> witness.counted(self, (LogEvent) event));
         for (Notice notice : then.notices()) {
             witness.noticed(self, sabotage.told(notice), ledger);
         }
         for (Effects.Send send : then.sends()) {
-            PaxosMessage message = sabotage.said((PaxosMessage) send.message());
+            LogMessage message = sabotage.said(send.message());
             if (send.to().equals(self)) {
                 int ofLife = life;
                 cluster.schedule.after(

@@ -1,13 +1,13 @@
 package coterie.consensus.simulation;
 
 import coterie.consensus.Entry;
+import coterie.consensus.LogMessage;
 import coterie.consensus.Notice;
 import coterie.consensus.ProposalId;
 import coterie.consensus.ProposalOutcome;
 import coterie.consensus.Slot;
-import coterie.consensus.paxos.PaxosEvent;
-import coterie.consensus.paxos.PaxosMessage;
-import coterie.consensus.paxos.Persist;
+import coterie.consensus.member.LogEvent;
+import coterie.consensus.member.Persist;
 import coterie.ring.NodeId;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -27,7 +27,7 @@ final class Judge implements Witness {
     private final LongSupplier clock;
     private final List<String> violations = new ArrayList<>();
     private final Set<Rule> broken = EnumSet.noneOf(Rule.class);
-    private final Set<PaxosEvent> events = EnumSet.noneOf(PaxosEvent.class);
+    private final Set<LogEvent> events = EnumSet.noneOf(LogEvent.class);
     private final Map<Slot, Entry> chosen = new TreeMap<>();
     private final NavigableMap<Long, Slot> lastChosenBy = new TreeMap<>();
     private final Map<ProposalId, Entry> proposed = new TreeMap<>();
@@ -47,7 +47,7 @@ final class Judge implements Witness {
         return broken;
     }
 
-    Set<PaxosEvent> events() {
+    Set<LogEvent> events() {
         return events;
     }
 
@@ -73,7 +73,7 @@ final class Judge implements Witness {
     }
 
     @Override
-    public void decided(NodeId node, PaxosMessage.Chosen message) {
+    public void decided(NodeId node, Notice.Learned message) {
         mustBeOnlyOne(node, message.slot(), message.entry());
         Map.Entry<Long, Slot> last = lastChosenBy.lastEntry();
         if (last == null || last.getValue().isBefore(message.slot())) {
@@ -97,7 +97,7 @@ final class Judge implements Witness {
     }
 
     @Override
-    public void sent(NodeId from, NodeId to, PaxosMessage message, boolean lost) {
+    public void sent(NodeId from, NodeId to, LogMessage message, boolean lost) {
         mix(from.hashCode() * 31L + to.hashCode());
         mix(message.hashCode() + (lost ? 1 : 0));
     }
@@ -141,7 +141,7 @@ final class Judge implements Witness {
     }
 
     @Override
-    public void counted(NodeId node, PaxosEvent event) {
+    public void counted(NodeId node, LogEvent event) {
         events.add(event);
         mix(event.name().hashCode());
     }

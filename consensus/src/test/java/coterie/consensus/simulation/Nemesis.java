@@ -4,8 +4,8 @@ import coterie.consensus.Bytes;
 import coterie.consensus.Entry;
 import coterie.consensus.Slot;
 import coterie.consensus.Voters;
-import coterie.consensus.paxos.DurableState;
-import coterie.consensus.paxos.PaxosNode;
+import coterie.consensus.member.DurableState;
+import coterie.consensus.member.LogNode;
 import coterie.ring.NodeId;
 import java.util.Comparator;
 import java.util.List;
@@ -80,7 +80,7 @@ final class Nemesis {
     }
 
     Entry.@Nullable Command propose(Host host, long timeoutNanos) {
-        PaxosNode node = host.node();
+        LogNode node = host.node();
         if (node == null) {
             return null;
         }
@@ -142,13 +142,13 @@ final class Nemesis {
                 .filter(Host::isUp)
                 .map(Host::node)
                 .filter(node -> node != null && !node.isJoining())
-                .max(Comparator.comparing(PaxosNode::next))
-                .map(PaxosNode::voters)
+                .max(Comparator.comparing(LogNode::next))
+                .map(LogNode::voters)
                 .orElse(Voters.NOBODY);
     }
 
     /** Some others, as many or two more or less, as far as the node knows them. */
-    private @Nullable Entry otherVoters(PaxosNode node) {
+    private @Nullable Entry otherVoters(LogNode node) {
         if (node.isJoining() || !Slot.FIRST.isBefore(node.next())) {
             return null;
         }

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.consensus.Bytes;
 import coterie.consensus.Entry;
-import coterie.consensus.paxos.DurableState;
-import coterie.consensus.paxos.PaxosEvent;
-import coterie.consensus.paxos.PaxosNode;
+import coterie.consensus.member.DurableState;
+import coterie.consensus.member.LogEvent;
+import coterie.consensus.member.LogNode;
 import coterie.consensus.paxos.Recovery;
 import coterie.ring.NodeId;
 import java.util.ArrayList;
@@ -24,7 +24,14 @@ class RecoveredClusterTest {
     private final Judge judge = new Judge(schedule::now);
     private final Cluster cluster =
             new Cluster(
-                    schedule, 5, 0, Scenario.SETTINGS, Fault.NONE, new SplittableRandom(1), judge);
+                    LogProtocol.PAXOS,
+                    schedule,
+                    5,
+                    0,
+                    Scenario.SETTINGS,
+                    Fault.NONE,
+                    new SplittableRandom(1),
+                    judge);
 
     private void pass(long millis) {
         schedule.runUntil(schedule.now() + millis * Scenario.MILLIS);
@@ -75,12 +82,12 @@ class RecoveredClusterTest {
         String lines = cluster.host(1).ledger().lines();
         assertThat(lines).startsWith("2 before\n").contains("after").endsWith("together\n");
         for (Host host : cluster.hosts()) {
-            PaxosNode node = Objects.requireNonNull(host.node());
+            LogNode node = Objects.requireNonNull(host.node());
             assertThat(host.ledger().lines()).isEqualTo(lines);
             assertThat(node.generation().number()).isEqualTo(2);
             assertThat(node.voters().nodes())
                     .containsExactlyElementsOf(cluster.members.subList(0, 2));
         }
-        assertThat(judge.events()).contains(PaxosEvent.GENERATION_ADOPTED);
+        assertThat(judge.events()).contains(LogEvent.GENERATION_ADOPTED);
     }
 }

@@ -3,21 +3,29 @@ package coterie.consensus.simulation;
 import coterie.consensus.Bytes;
 import coterie.consensus.Effects;
 import coterie.consensus.Entry;
+import coterie.consensus.LogMessage;
 import coterie.consensus.Notice;
 import coterie.consensus.ProposalOutcome;
 import coterie.consensus.Snapshot;
+import coterie.consensus.history.Signature;
+import coterie.consensus.history.Stamp;
+import coterie.consensus.member.DurableState;
+import coterie.consensus.member.MemberMessage.Install;
+import coterie.consensus.member.Persist;
+import coterie.consensus.member.Votes;
+import coterie.consensus.paxos.AcceptorState;
 import coterie.consensus.paxos.Ballot;
-import coterie.consensus.paxos.DurableState;
-import coterie.consensus.paxos.PaxosMessage;
 import coterie.consensus.paxos.PaxosMessage.Accept;
 import coterie.consensus.paxos.PaxosMessage.Accepted;
 import coterie.consensus.paxos.PaxosMessage.Chosen;
 import coterie.consensus.paxos.PaxosMessage.Confirm;
 import coterie.consensus.paxos.PaxosMessage.Confirmed;
 import coterie.consensus.paxos.PaxosMessage.CountedAnswer;
-import coterie.consensus.paxos.PaxosMessage.Install;
 import coterie.consensus.paxos.PaxosMessage.Promise;
-import coterie.consensus.paxos.Vote;
+import coterie.consensus.raft.RaftMessage;
+import coterie.consensus.raft.RaftState;
+import coterie.consensus.zab.ZabMessage;
+import coterie.consensus.zab.ZabState;
 import coterie.ring.NodeId;
 import java.util.List;
 import java.util.SortedMap;
@@ -26,6 +34,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Builds a {@link Fault} into a host. */
 final class Sabotage {
+
+    /** Beyond every item. */
+    static final Stamp END = new Stamp(Long.MAX_VALUE, 0);
 
     private final Fault fault;
 
@@ -44,22 +55,17 @@ final class Sabotage {
 
     /** What a node finds on its disk. */
     DurableState restarted(DurableState state) {
-        return switch (fault) {
-            case FORGETS_PROMISE -> with(state, Ballot.NONE, state.accepted());
-            case FORGETS_VOTE -> with(state, state.promised(), null);
-            default -> state;
-        };
-    }
-
-    private static DurableState with(DurableState state, Ballot promised, @Nullable Vote accepted) {
-        return new DurableState(
-                state.incarnation(),
-                state.enrolled(),
-                state.notes(),
-                promised,
-                accepted,
-                state.snapshot(),
-                state.entries());
+        Votes found =
+                switch (state.votes()) {
+                    case AcceptorState paxos ->
+                            new AcceptorState(
+                                    fault == Fault.FORGETS_PROMISE ? Ballot.NONE : paxos.promised(),
+                                    fault == Fault.FORGETS_VOTE ? null : paxos.accepted());
+                    case RaftState raft -> new RaftSabotage(fault).restarted(raft);
+                    case ZabState zab -> new ZabSabotage(fault).restarted(zab);
+                    default -> state.votes();
+                };
+        return state.with(new Persist.Voted(found));
     }
 
     private static DurableState enrolled(DurableState state) {
@@ -68,8 +74,7 @@ final class Sabotage {
                 state.incarnation(),
                 true,
                 nothing,
-                state.promised(),
-                state.accepted(),
+                state.votes(),
                 state.snapshot(),
                 state.entries());
     }
@@ -82,7 +87,7 @@ final class Sabotage {
     }
 
     /** What a node hears in place of a message. */
-    PaxosMessage heard(PaxosMessage message) {
+    LogMessage heard(LogMessage message) {
         return switch (message) {
             case Promise promise when fault == Fault.IGNORES_ACCEPTED ->
                     new Promise(
@@ -100,12 +105,14 @@ final class Sabotage {
                             chosen.slot(),
                             chosen.ballot(),
                             new Entry.Command(command.id(), Bytes.ofText("misheard")));
+            case RaftMessage raft -> new RaftSabotage(fault).heard(raft);
+            case ZabMessage zab -> new ZabSabotage(fault).heard(zab);
             default -> message;
         };
     }
 
     /** What a node says in place of a message. */
-    PaxosMessage said(PaxosMessage message) {
+    LogMessage said(LogMessage message) {
         return message instanceof Install(var snapshot) && fault == Fault.FORGETS_RECENT
                 ? new Install(
                         new Snapshot(
@@ -118,8 +125,13 @@ final class Sabotage {
     }
 
     /** What follows from a question in place of a refusal. */
-    Effects answering(PaxosMessage question, NodeId asker, long incarnation, Effects effects) {
-        PaxosMessage consent =
+    Effects answering(LogMessage question, NodeId asker, long incarnation, Effects effects) {
+        if (fault == Fault.NONE) {
+            return effects;
+        }
+        List<LogMessage> said = effects.then().sends().stream().map(Effects.Send::message).toList();
+        Signature signature = new Signature(incarnation, true);
+        LogMessage consent =
                 switch (question) {
                     case Accept accept when fault == Fault.ACCEPTS_BELOW_PROMISE ->
                             new Accepted(
@@ -134,11 +146,11 @@ final class Sabotage {
                                     confirm.ballot(),
                                     incarnation,
                                     confirm.round());
+                    case RaftMessage raft -> new RaftSabotage(fault).consent(raft, said, signature);
+                    case ZabMessage zab -> new ZabSabotage(fault).consent(zab, said, signature);
                     default -> null;
                 };
-        boolean granted =
-                effects.then().sends().stream()
-                        .anyMatch(send -> send.message() instanceof CountedAnswer);
+        boolean granted = said.stream().anyMatch(CountedAnswer.class::isInstance);
         return consent == null || granted
                 ? effects
                 : new Effects(

@@ -1,6 +1,6 @@
 package coterie.consensus.simulation;
 
-import coterie.consensus.paxos.PaxosSettings;
+import coterie.consensus.member.LogSettings;
 import java.util.SplittableRandom;
 
 /**
@@ -17,6 +17,7 @@ import java.util.SplittableRandom;
  * @param paceNanos how long, at most, from one trouble to the next
  */
 record Scenario(
+        LogProtocol protocol,
         long seed,
         int founders,
         int joiners,
@@ -31,8 +32,8 @@ record Scenario(
     static final long MILLIS = 1_000_000;
 
     /** Everything a little faster than in production, and a log that is soon truncated. */
-    static final PaxosSettings SETTINGS =
-            new PaxosSettings(
+    static final LogSettings SETTINGS =
+            new LogSettings(
                     150 * MILLIS,
                     300 * MILLIS,
                     900 * MILLIS,
@@ -42,10 +43,11 @@ record Scenario(
                     200,
                     20);
 
-    static Scenario of(long seed, Fault fault) {
+    static Scenario of(LogProtocol protocol, long seed, Fault fault) {
         SplittableRandom random = new SplittableRandom(seed);
         int[] sizes = {1, 3, 3, 3, 3, 5};
         return new Scenario(
+                protocol,
                 seed,
                 sizes[random.nextInt(sizes.length)],
                 random.nextInt(3),

@@ -1,11 +1,14 @@
 package coterie.consensus.simulation;
 
 import coterie.consensus.Entry;
+import coterie.consensus.LogMessage;
 import coterie.consensus.Notice;
 import coterie.consensus.ProposalOutcome;
 import coterie.consensus.Voters;
+import coterie.consensus.member.MemberMessage;
+import coterie.consensus.member.Persist;
+import coterie.consensus.paxos.AcceptorState;
 import coterie.consensus.paxos.PaxosMessage;
-import coterie.consensus.paxos.Persist;
 import coterie.consensus.paxos.Vote;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
@@ -21,7 +24,7 @@ final class Shorthand {
         return switch (entry) {
             case null -> "nothing";
             case Entry.Command command ->
-                    new String(command.bytes().toArray(), StandardCharsets.UTF_8);
+                    new String(command.bytes().toArray(), StandardCharsets.UTF_8).strip();
             case Entry.ChangeVoters change -> "voters " + of(change.after());
         };
     }
@@ -47,35 +50,48 @@ final class Shorthand {
                 : of(vote.entry()) + " accepted in " + vote.ballot();
     }
 
-    static String of(PaxosMessage message) {
+    static String of(LogMessage message) {
         String name = message.getClass().getSimpleName();
         return name
                 + " "
                 + switch (message) {
-                    case PaxosMessage.Prepare m -> m.ballot() + " from slot " + m.slot();
-                    case PaxosMessage.Promise m -> m.ballot() + ", " + of(m.accepted());
-                    case PaxosMessage.Accept m -> at(m) + " " + of(m.entry());
-                    case PaxosMessage.Accepted m -> at(m);
-                    case PaxosMessage.Confirm m -> m.ballot().toString();
-                    case PaxosMessage.Confirmed m -> m.ballot().toString();
-                    case PaxosMessage.Refuse m -> m.ballot() + ", promised " + m.promised();
-                    case PaxosMessage.Unadmitted m -> "as " + incarnationOf(m.incarnation());
-                    case PaxosMessage.Chosen m -> "slot " + m.slot() + " " + of(m.entry());
-                    case PaxosMessage.Propose m -> of(m.entry());
-                    case PaxosMessage.CatchUp m -> "from slot " + m.slot();
-                    case PaxosMessage.Entries m ->
-                            m.entries().stream()
-                                    .map(Shorthand::of)
-                                    .collect(
-                                            Collectors.joining(
-                                                    ", ",
-                                                    "from slot " + m.slot() + " [",
-                                                    "], next " + m.next()));
-                    case PaxosMessage.Install m -> "slot " + m.snapshot().slot();
-                    case PaxosMessage.Enrol m -> "as " + incarnationOf(m.incarnation());
-                    case PaxosMessage.Enrolled m -> "as " + incarnationOf(m.incarnation());
-                    case PaxosMessage.Superseded m -> "by generation " + m.generation();
+                    case PaxosMessage paxos -> details(paxos);
+                    case MemberMessage ofAll -> details(ofAll);
+                    default -> HistoryShorthand.details(message);
                 };
+    }
+
+    private static String details(PaxosMessage message) {
+        return switch (message) {
+            case PaxosMessage.Prepare m -> m.ballot() + " from slot " + m.slot();
+            case PaxosMessage.Promise m -> m.ballot() + ", " + of(m.accepted());
+            case PaxosMessage.Accept m -> at(m) + " " + of(m.entry());
+            case PaxosMessage.Accepted m -> at(m);
+            case PaxosMessage.Confirm m -> m.ballot().toString();
+            case PaxosMessage.Confirmed m -> m.ballot().toString();
+            case PaxosMessage.Refuse m -> m.ballot() + ", promised " + m.promised();
+            case PaxosMessage.Unadmitted m -> "as " + incarnationOf(m.incarnation());
+            case PaxosMessage.Chosen m -> "slot " + m.slot() + " " + of(m.entry());
+        };
+    }
+
+    private static String details(MemberMessage message) {
+        return switch (message) {
+            case MemberMessage.Propose m -> of(m.entry());
+            case MemberMessage.CatchUp m -> "from slot " + m.slot();
+            case MemberMessage.Entries m ->
+                    m.entries().stream()
+                            .map(Shorthand::of)
+                            .collect(
+                                    Collectors.joining(
+                                            ", ",
+                                            "from slot " + m.slot() + " [",
+                                            "], next " + m.next()));
+            case MemberMessage.Install m -> "slot " + m.snapshot().slot();
+            case MemberMessage.Enrol m -> "as " + incarnationOf(m.incarnation());
+            case MemberMessage.Enrolled m -> "as " + incarnationOf(m.incarnation());
+            case MemberMessage.Superseded m -> "by generation " + m.generation();
+        };
     }
 
     private static String at(PaxosMessage.Question question) {
@@ -89,9 +105,11 @@ final class Shorthand {
     static String of(Persist record) {
         return switch (record) {
             case Persist.Began began -> "began in generation " + began.state().generation();
-            case Persist.Promised(var ballot) -> "promised " + ballot;
-            case Persist.Accepted(var vote) ->
+            case Persist.Voted(AcceptorState(var promised, var vote))
+                    when vote != null && vote.ballot().equals(promised) ->
                     "accepted " + vote.ballot() + " slot " + vote.slot() + " " + of(vote.entry());
+            case Persist.Voted(AcceptorState state) -> "promised " + state.promised();
+            case Persist.Voted(var votes) -> HistoryShorthand.of(votes);
             case Persist.Chosen(var slot, var entry) -> "chosen slot " + slot + " " + of(entry);
             case Persist.Snapshotted(var snapshot, var keptFrom) ->
                     "snapshot of slot " + snapshot.slot() + ", entries from " + keptFrom;

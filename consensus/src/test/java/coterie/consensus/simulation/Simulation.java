@@ -2,7 +2,7 @@ package coterie.consensus.simulation;
 
 import coterie.consensus.Entry;
 import coterie.consensus.ProposalId;
-import coterie.consensus.paxos.PaxosEvent;
+import coterie.consensus.member.LogEvent;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -25,7 +25,7 @@ final class Simulation {
     record Result(
             List<String> violations,
             Set<Rule> broken,
-            Set<PaxosEvent> events,
+            Set<LogEvent> events,
             long hash,
             long slots) {}
 
@@ -35,6 +35,7 @@ final class Simulation {
         Judge judge = new Judge(schedule::now);
         Cluster cluster =
                 new Cluster(
+                        scenario.protocol(),
                         schedule,
                         scenario.founders(),
                         scenario.joiners(),

@@ -2,31 +2,72 @@ package coterie.consensus.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.consensus.paxos.PaxosEvent;
+import coterie.consensus.member.LogEvent;
 import java.util.EnumSet;
 import java.util.Set;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class SimulationTest {
 
     private static final int SEEDS = 1_500;
+    private static final int LONG_SEEDS = 20_000;
 
     /** What no correct node does: {@code PaxosNodeTest} does it. */
-    private static final Set<PaxosEvent> SEEN_ELSEWHERE =
+    private static final Set<LogEvent> SEEN_ELSEWHERE =
             EnumSet.of(
-                    PaxosEvent.FORGED_BALLOT,
-                    PaxosEvent.FORGED_PROPOSAL,
-                    PaxosEvent.IMPOSSIBLE_SLOT,
-                    PaxosEvent.OTHER_GENERATION,
-                    PaxosEvent.GENERATION_ADOPTED,
-                    PaxosEvent.PROPOSALS_FULL);
+                    LogEvent.FORGED_BALLOT,
+                    LogEvent.FORGED_PROPOSAL,
+                    LogEvent.IMPOSSIBLE_SLOT,
+                    LogEvent.OTHER_GENERATION,
+                    LogEvent.GENERATION_ADOPTED,
+                    LogEvent.PROPOSALS_FULL);
 
-    @Test
-    void everyRuleHoldsAndEverySeedCanBeReplayed() {
-        Set<PaxosEvent> unseen = EnumSet.complementOf(EnumSet.copyOf(SEEN_ELSEWHERE));
+    /**
+     * Two of three voters lose their disks there, and only the second knew that the first was
+     * admitted again. Such a cluster has to stop, and to be recovered.
+     */
+    private static final Set<Long> TWO_DISKS_LOST = Set.of(10_874L, 15_793L, 18_369L, 18_814L);
+
+    /** What Raft and ZAB do not count. */
+    private static final Set<LogEvent> OF_PAXOS =
+            EnumSet.of(
+                    LogEvent.UNADMITTED_VOTE,
+                    LogEvent.CAMPAIGN_FAILED,
+                    LogEvent.ENTRY_ADOPTED,
+                    LogEvent.PREPARED_ANEW,
+                    LogEvent.ADMISSION_ASKED);
+
+    @ParameterizedTest
+    @EnumSource
+    @Tag("long")
+    void everyRuleHoldsOverManySeeds(LogProtocol protocol) {
+        for (long seed = 1; seed <= LONG_SEEDS; seed++) {
+            boolean isLost = protocol == LogProtocol.PAXOS && TWO_DISKS_LOST.contains(seed);
+            assertThat(Simulation.run(Scenario.of(protocol, seed, Fault.NONE)).broken())
+                    .as("seed %d", seed)
+                    .isEqualTo(isLost ? Set.of(Rule.PROGRESS_IS_MADE) : Set.of());
+        }
+    }
+
+    /** A founder that had not enrolled yet was left out, and another one lost its disk. */
+    @ParameterizedTest
+    @EnumSource
+    void aSilentFounderIsAdmittedWithTheOthers(LogProtocol protocol) {
+        assertThat(Simulation.run(Scenario.of(protocol, 4_897, Fault.NONE)).violations()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void everyRuleHoldsAndEverySeedCanBeReplayed(LogProtocol protocol) {
+        Set<LogEvent> unseen = EnumSet.complementOf(EnumSet.copyOf(SEEN_ELSEWHERE));
+        if (protocol != LogProtocol.PAXOS) {
+            unseen.removeAll(OF_PAXOS);
+        }
         long slots = 0;
         for (long seed = 1; seed <= SEEDS; seed++) {
-            Scenario scenario = Scenario.of(seed, Fault.NONE);
+            Scenario scenario = Scenario.of(protocol, seed, Fault.NONE);
             Simulation.Result result = Simulation.run(scenario);
             Simulation.Result again = Simulation.run(scenario);
 

@@ -2,19 +2,22 @@ package coterie.consensus.simulation;
 
 import coterie.consensus.Bytes;
 import coterie.consensus.Entry;
+import coterie.consensus.LogMessage;
 import coterie.consensus.Notice;
-import coterie.consensus.paxos.PaxosEvent;
+import coterie.consensus.member.LogEvent;
+import coterie.consensus.member.LogNode;
+import coterie.consensus.member.Persist;
 import coterie.consensus.paxos.PaxosMessage;
-import coterie.consensus.paxos.PaxosNode;
-import coterie.consensus.paxos.Persist;
 import coterie.ring.NodeId;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
+import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * A few nodes on a network that takes 1 ms and with disks that take 5 ms, and what they say and do,
@@ -26,8 +29,10 @@ final class Transcript implements Witness {
 
     private final Schedule schedule = new Schedule();
     private final Cluster cluster;
-    private final Set<PaxosEvent> events = new TreeSet<>();
-    private final List<String> lines = new ArrayList<>();
+    private final Judge judge = new Judge(schedule::now);
+    private final Map<String, LogMessage> lastOfKind = new TreeMap<>();
+    private final List<Play.Step> steps = new ArrayList<>();
+    private final Map<String, Runnable> hidden = new TreeMap<>();
     private boolean recording;
     private long beganNanos;
 
@@ -35,14 +40,15 @@ final class Transcript implements Witness {
      * Founders of whom n1 leads, since it was there first, and others that have yet to be made
      * voters.
      */
-    Transcript(int founders, int joiners, long seed) {
+    Transcript(LogProtocol protocol, int founders, int joiners, long seed, Fault fault) {
         cluster =
                 new Cluster(
+                        protocol,
                         schedule,
                         founders,
                         joiners,
                         Scenario.SETTINGS,
-                        Fault.NONE,
+                        fault,
                         new SplittableRandom(seed),
                         this);
         cluster.network(0, Scenario.MILLIS, Scenario.MILLIS);
@@ -51,24 +57,47 @@ final class Transcript implements Witness {
         pass(2_000);
         cluster.hosts().forEach(Host::start);
         pass(3_000);
-        PaxosNode first = cluster.host(1).node();
-        if (first == null || !first.isLeading()) {
-            throw new IllegalStateException("n1 does not lead");
-        }
+        awaitLead(1);
     }
 
     Host host(int number) {
         return cluster.host(number);
     }
 
-    Set<PaxosEvent> events() {
-        return events;
+    Judge judge() {
+        return judge;
+    }
+
+    void drop(Predicate<LogMessage> some) {
+        cluster.drop(some);
+    }
+
+    void cutOff(int number) {
+        happened(host(number).self(), "is cut off");
+        cluster.cutOff(Set.of(host(number).self()));
+    }
+
+    void heal() {
+        line("", "the network is whole again");
+        cluster.cutOff(Set.of());
+    }
+
+    /** Lets time pass until one of these nodes leads, and returns which. */
+    int awaitLead(int... numbers) {
+        for (int waited = 0; waited * Scenario.MILLIS < 10 * TIMEOUT_NANOS; waited++) {
+            for (int number : numbers) {
+                if (Objects.requireNonNull(host(number).node()).isLeading()) {
+                    return number;
+                }
+            }
+            pass(1);
+        }
+        throw new IllegalStateException("none of " + Arrays.toString(numbers) + " leads");
     }
 
     void record() {
         recording = true;
         beganNanos = schedule.now();
-        events.clear();
     }
 
     /** From now on a message takes so long. */
@@ -103,13 +132,10 @@ final class Transcript implements Witness {
     }
 
     /** The whole of it, under a title. */
-    String text(String title) {
-        StringBuilder text = new StringBuilder();
-        title.lines().forEach(line -> text.append("# ").append(line).append('\n'));
-        lines.forEach(line -> text.append(line).append('\n'));
-        text.append("# In the end:\n");
+    Play play(String title) {
+        List<Play.Step> ending = new ArrayList<>();
         for (Host host : cluster.hosts()) {
-            PaxosNode node = host.node();
+            LogNode node = host.node();
             String state =
                     node == null
                             ? "is down"
@@ -117,38 +143,56 @@ final class Transcript implements Witness {
                                     + (node.next().number() - 1)
                                     + ", voters "
                                     + Shorthand.of(node.voters());
-            text.append(row("", host.self().value(), state)).append('\n');
+            ending.add(Play.Step.untimed(host.self().value(), state));
         }
-        return text.toString();
+        judge.violations()
+                .forEach(violation -> ending.add(Play.Step.untimed("", "BROKEN at " + violation)));
+        return new Play(title, cluster.members.stream().map(NodeId::value).toList(), steps, ending);
     }
 
     private void line(String who, String what) {
         if (recording) {
-            long micros = (schedule.now() - beganNanos) / 1_000;
-            String time = String.format(Locale.ROOT, "%d.%03d", micros / 1_000, micros % 1_000);
-            lines.add(row(time, who, what));
+            steps.add(Play.Step.at(schedule.now() - beganNanos, who, null, false, what));
         }
     }
 
-    private static String row(String time, String who, String what) {
-        return String.format(Locale.ROOT, "%9s  %-9s %s", time, who, what);
-    }
-
     @Override
-    public void decided(NodeId node, PaxosMessage.Chosen chosen) {
+    public void decided(NodeId node, Notice.Learned chosen) {
         line(
                 node.value(),
                 "has slot " + chosen.slot() + " chosen: " + Shorthand.of(chosen.entry()));
     }
 
     @Override
-    public void sent(NodeId from, NodeId to, PaxosMessage message, boolean lost) {
+    public void sent(NodeId from, NodeId to, LogMessage message, boolean lost) {
         boolean heartbeat =
                 message instanceof PaxosMessage.Confirm
-                        || message instanceof PaxosMessage.Confirmed;
-        if (!heartbeat) {
-            line(from + (lost ? " ⇥ " : " → ") + to, Shorthand.of(message));
+                        || message instanceof PaxosMessage.Confirmed
+                        || HistoryShorthand.isHeartbeat(
+                                message,
+                                lastOfKind.put(from + " " + to + message.getClass(), message));
+        if (!recording) {
+            return;
         }
+        Play.Step step =
+                Play.Step.at(
+                        schedule.now() - beganNanos,
+                        from.value(),
+                        to.value(),
+                        lost,
+                        Shorthand.of(message));
+        int place = steps.size();
+        if (heartbeat) {
+            hidden.put(from + " " + to, () -> steps.add(place, step));
+            return;
+        }
+        hidden.remove(from + " " + to);
+        // A heartbeat that has found a gap is shown after all.
+        Runnable question = hidden.remove(to + " " + from);
+        if (question != null && HistoryShorthand.tellsOfGap(message)) {
+            question.run();
+        }
+        steps.add(step);
     }
 
     @Override
@@ -158,15 +202,16 @@ final class Transcript implements Witness {
 
     @Override
     public void noticed(NodeId node, Notice notice, Ledger ledger) {
+        judge.noticed(node, notice, ledger);
         if (!(notice instanceof Notice.LeadershipConfirmed)) {
             line(node.value(), Shorthand.of(notice));
         }
     }
 
     @Override
-    public void counted(NodeId node, PaxosEvent event) {
-        events.add(event);
-        if (event != PaxosEvent.STALE_ANSWER) {
+    public void counted(NodeId node, LogEvent event) {
+
+        if (event != LogEvent.STALE_ANSWER) {
             line(node.value(), "event " + event);
         }
     }
@@ -177,7 +222,7 @@ final class Transcript implements Witness {
     }
 
     @Override
-    public void broke(NodeId node, @Nullable RuntimeException why) {
-        throw new IllegalStateException(node + " broke", why);
+    public void broke(NodeId node, RuntimeException why) {
+        judge.broke(node, why);
     }
 }

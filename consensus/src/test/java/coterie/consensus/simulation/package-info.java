@@ -4,7 +4,7 @@
  * disks, nodes that stand still and go on, and voters that change all the while.
  *
  * <p>Read {@code Simulation}, {@code Judge}, {@code Host}, {@code Nemesis}. A run is a function of
- * its seed. It knows {@link coterie.consensus.PaxosNode} by its public face alone.
+ * its seed. It knows {@link coterie.consensus.LogNode} by its public face alone.
  */
 @NullMarked
 package coterie.consensus.simulation;

@@ -16,8 +16,6 @@ import coterie.replication.agreed.AgreedCodec;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.agreed.Command;
 import coterie.replication.message.Consensus;
-import coterie.replication.paxos.DurableStateCodec;
-import coterie.replication.paxos.PaxosLog;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.StateStore;
 import coterie.ring.Epoch;
@@ -53,6 +51,7 @@ public final class Agreement {
      */
     static final int MAX_WAITING = 1_024;
 
+    private final LogKeeping keeping;
     private final Environment environment;
     private final StateStore store;
     private final AgreementListener listener;
@@ -82,12 +81,24 @@ public final class Agreement {
             StateStore store,
             Environment environment,
             AgreementListener listener) {
+        this(LogKeeping.PAXOS, self, found, store, environment, listener);
+    }
+
+    /** The same over any protocol. */
+    public Agreement(
+            LogKeeping keeping,
+            NodeId self,
+            LogState found,
+            StateStore store,
+            Environment environment,
+            AgreementListener listener) {
+        this.keeping = keeping;
         this.environment = environment;
         this.store = store;
         this.listener = listener;
         this.disk = found;
         this.agreed = new AgreedLog(listener::notUnderstood);
-        this.log = PaxosLog.open(self, found, agreed, environment.random(), environment.nanos());
+        this.log = keeping.open(self, found, agreed, environment);
         this.published = agreed.state();
     }
 
@@ -263,7 +274,7 @@ public final class Agreement {
             if (isUnsaved) {
                 isUnsaved = false;
                 store.save(
-                        DurableStateCodec.encode(disk),
+                        keeping.encode(disk),
                         () -> {
                             due.forEach(Runnable::run);
                             settle();

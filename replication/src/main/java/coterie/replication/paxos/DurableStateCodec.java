@@ -4,7 +4,8 @@ import coterie.consensus.Entry;
 import coterie.consensus.Generation;
 import coterie.consensus.LogState;
 import coterie.consensus.Slot;
-import coterie.consensus.paxos.DurableState;
+import coterie.consensus.member.DurableState;
+import coterie.consensus.paxos.AcceptorState;
 import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
@@ -32,8 +33,8 @@ public final class DurableStateCodec {
         out.u64(state.incarnation());
         LogFields.put(out, state.enrolled());
         LogFields.putIncarnations(out, state.notes());
-        LogFields.put(out, state.promised());
-        LogFields.put(out, state.accepted());
+        LogFields.put(out, AcceptorState.of(state).promised());
+        LogFields.put(out, AcceptorState.of(state).accepted());
         LogFields.put(out, state.snapshot());
         LogFields.put(out, state.entries().isEmpty() ? Slot.ZERO : state.entries().firstKey());
         LogFields.putEntries(out, List.copyOf(state.entries().values()));
@@ -59,8 +60,7 @@ public final class DurableStateCodec {
                             in.u64(),
                             LogFields.flag(in),
                             LogFields.incarnations(in),
-                            LogFields.ballot(in),
-                            LogFields.vote(in),
+                            new AcceptorState(LogFields.ballot(in), LogFields.vote(in)).asVotes(),
                             LogFields.snapshot(generation, in),
                             entries(in));
             if (in.remaining() > 0) {

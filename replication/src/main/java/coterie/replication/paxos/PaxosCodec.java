@@ -9,6 +9,7 @@ import static coterie.replication.paxos.LogFields.slot;
 import coterie.consensus.Generation;
 import coterie.consensus.LogMessage;
 import coterie.consensus.Snapshot;
+import coterie.consensus.member.MemberMessage;
 import coterie.consensus.paxos.PaxosMessage;
 import coterie.ring.NodeId;
 import coterie.storage.codec.Input;
@@ -16,8 +17,8 @@ import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
 
 /**
- * The bytes of a {@link PaxosMessage}: the version of the layout, its kind, the generation, then
- * what the kind brings, in the order of the record's components.
+ * The bytes of a {@link LogMessage}: the version of the layout, its kind, the generation, then what
+ * the kind brings, in the order of the record's components.
  */
 public final class PaxosCodec {
 
@@ -44,9 +45,16 @@ public final class PaxosCodec {
     private PaxosCodec() {}
 
     /** Appends the message's bytes. */
-    public static void encode(LogMessage said, Output out) {
-        PaxosMessage message = (PaxosMessage) said;
+    public static void encode(LogMessage message, Output out) {
         out.u8(FORMAT);
+        if (message instanceof MemberMessage ofAll) {
+            putMembers(out, ofAll);
+        } else {
+            putVoters(out, (PaxosMessage) message);
+        }
+    }
+
+    private static void putVoters(Output out, PaxosMessage message) {
         out.u8(kind(message));
         put(out, message.generation());
         switch (message) {
@@ -57,25 +65,32 @@ public final class PaxosCodec {
                 put(out, chosen.ballot());
                 put(out, chosen.entry());
             }
-            case PaxosMessage.Propose propose -> put(out, propose.entry());
-            case PaxosMessage.CatchUp catchUp -> {
+        }
+    }
+
+    private static void putMembers(Output out, MemberMessage message) {
+        out.u8(kind(message));
+        put(out, message.generation());
+        switch (message) {
+            case MemberMessage.Propose propose -> put(out, propose.entry());
+            case MemberMessage.CatchUp catchUp -> {
                 put(out, catchUp.slot());
                 out.u64(catchUp.incarnation());
             }
-            case PaxosMessage.Entries entries -> putEntries(out, entries);
-            case PaxosMessage.Install install -> put(out, install.snapshot());
-            case PaxosMessage.Enrol enrol -> out.u64(enrol.incarnation());
-            case PaxosMessage.Enrolled enrolled -> {
+            case MemberMessage.Entries entries -> putEntries(out, entries);
+            case MemberMessage.Install install -> put(out, install.snapshot());
+            case MemberMessage.Enrol enrol -> out.u64(enrol.incarnation());
+            case MemberMessage.Enrolled enrolled -> {
                 out.u64(enrolled.incarnation());
                 out.u64(enrolled.own());
             }
-            case PaxosMessage.Superseded _ -> {}
+            case MemberMessage.Superseded _ -> {}
         }
     }
 
     /** Appends a snapshot as the message that brings it. */
     public static void encode(Snapshot snapshot, Output out) {
-        encode(new PaxosMessage.Install(snapshot), out);
+        encode(new MemberMessage.Install(snapshot), out);
     }
 
     private static int kind(PaxosMessage message) {
@@ -89,13 +104,18 @@ public final class PaxosCodec {
             case PaxosMessage.Refuse _ -> REFUSE;
             case PaxosMessage.Unadmitted _ -> UNADMITTED;
             case PaxosMessage.Chosen _ -> CHOSEN;
-            case PaxosMessage.Propose _ -> PROPOSE;
-            case PaxosMessage.CatchUp _ -> CATCH_UP;
-            case PaxosMessage.Entries _ -> ENTRIES;
-            case PaxosMessage.Install _ -> INSTALL;
-            case PaxosMessage.Enrol _ -> ENROL;
-            case PaxosMessage.Enrolled _ -> ENROLLED;
-            case PaxosMessage.Superseded _ -> SUPERSEDED;
+        };
+    }
+
+    private static int kind(MemberMessage message) {
+        return switch (message) {
+            case MemberMessage.Propose _ -> PROPOSE;
+            case MemberMessage.CatchUp _ -> CATCH_UP;
+            case MemberMessage.Entries _ -> ENTRIES;
+            case MemberMessage.Install _ -> INSTALL;
+            case MemberMessage.Enrol _ -> ENROL;
+            case MemberMessage.Enrolled _ -> ENROLLED;
+            case MemberMessage.Superseded _ -> SUPERSEDED;
         };
     }
 
@@ -127,7 +147,7 @@ public final class PaxosCodec {
         }
     }
 
-    private static void putEntries(Output out, PaxosMessage.Entries entries) {
+    private static void putEntries(Output out, MemberMessage.Entries entries) {
         NodeId leader = entries.leader();
         put(out, entries.slot());
         LogFields.putEntries(out, entries.entries());
@@ -159,7 +179,7 @@ public final class PaxosCodec {
         }
     }
 
-    private static PaxosMessage decode(int kind, Input in) throws MalformedException {
+    private static LogMessage decode(int kind, Input in) throws MalformedException {
         Generation life = generation(in);
         return switch (kind) {
             case PREPARE -> new PaxosMessage.Prepare(life, slot(in), ballot(in));
@@ -174,19 +194,19 @@ public final class PaxosCodec {
             case REFUSE -> new PaxosMessage.Refuse(life, slot(in), ballot(in), ballot(in));
             case UNADMITTED -> new PaxosMessage.Unadmitted(life, slot(in), ballot(in), in.u64());
             case CHOSEN -> new PaxosMessage.Chosen(life, slot(in), ballot(in), entry(in));
-            case PROPOSE -> new PaxosMessage.Propose(life, entry(in));
-            case CATCH_UP -> new PaxosMessage.CatchUp(life, slot(in), in.u64());
+            case PROPOSE -> new MemberMessage.Propose(life, entry(in));
+            case CATCH_UP -> new MemberMessage.CatchUp(life, slot(in), in.u64());
             case ENTRIES ->
-                    new PaxosMessage.Entries(
+                    new MemberMessage.Entries(
                             life,
                             slot(in),
                             LogFields.entries(in),
                             slot(in),
                             LogFields.flag(in) ? LogFields.node(in) : null);
-            case INSTALL -> new PaxosMessage.Install(LogFields.snapshot(life, in));
-            case ENROL -> new PaxosMessage.Enrol(life, in.u64());
-            case ENROLLED -> new PaxosMessage.Enrolled(life, in.u64(), in.u64());
-            case SUPERSEDED -> new PaxosMessage.Superseded(life);
+            case INSTALL -> new MemberMessage.Install(LogFields.snapshot(life, in));
+            case ENROL -> new MemberMessage.Enrol(life, in.u64());
+            case ENROLLED -> new MemberMessage.Enrolled(life, in.u64(), in.u64());
+            case SUPERSEDED -> new MemberMessage.Superseded(life);
             default -> throw new MalformedException("kind " + kind + " is unknown");
         };
     }

@@ -5,10 +5,11 @@ import coterie.consensus.LogState;
 import coterie.consensus.ReplicatedLog;
 import coterie.consensus.Snapshot;
 import coterie.consensus.StateMachine;
-import coterie.consensus.paxos.DurableState;
-import coterie.consensus.paxos.PaxosEvent;
-import coterie.consensus.paxos.PaxosNode;
-import coterie.consensus.paxos.PaxosSettings;
+import coterie.consensus.member.DurableState;
+import coterie.consensus.member.LogEvent;
+import coterie.consensus.member.LogNode;
+import coterie.consensus.member.LogSettings;
+import coterie.consensus.paxos.Paxos;
 import coterie.consensus.paxos.Recovery;
 import coterie.ring.NodeId;
 import java.util.Collection;
@@ -19,12 +20,12 @@ import java.util.random.RandomGenerator;
 
 /**
  * Begins, opens and recovers a node's part in the log on which the cluster agrees. That Multi-Paxos
- * keeps it is known in this package alone: another protocol would have one like it.
+ * keeps it is known in this package alone.
  */
 public final class PaxosLog {
 
     /** Whatever rare may happen, to be counted. */
-    public static final List<Enum<?>> EVENTS = List.of(PaxosEvent.values());
+    public static final List<Enum<?>> EVENTS = List.of(LogEvent.values());
 
     private PaxosLog() {}
 
@@ -48,8 +49,14 @@ public final class PaxosLog {
             StateMachine machine,
             RandomGenerator random,
             long nowNanos) {
-        return new PaxosNode(
-                self, (DurableState) found, machine, PaxosSettings.DEFAULT, random, nowNanos);
+        return new LogNode(
+                Paxos::new,
+                self,
+                (DurableState) found,
+                machine,
+                LogSettings.DEFAULT,
+                random,
+                nowNanos);
     }
 
     /**

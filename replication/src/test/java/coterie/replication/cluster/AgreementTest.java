@@ -7,7 +7,7 @@ import coterie.consensus.Generation;
 import coterie.consensus.Slot;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
-import coterie.consensus.paxos.PaxosMessage;
+import coterie.consensus.member.MemberMessage;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.agreed.Command;
 import coterie.replication.api.BucketProperties;
@@ -240,7 +240,7 @@ class AgreementTest {
                         Voters.NOBODY,
                         List.of(),
                         Bytes.ofText("nonsense"));
-        quartet.life(N1).agreement.received(N2, new PaxosMessage.Install(nonsense));
+        quartet.life(N1).agreement.received(N2, new MemberMessage.Install(nonsense));
         quartet.run(SECOND);
         assertThat(quartet.notUnderstood).singleElement().asString().contains("a peer's snapshot");
         assertThat(quartet.allAgree()).isTrue();

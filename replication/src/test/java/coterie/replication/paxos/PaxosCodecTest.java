@@ -6,15 +6,18 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import coterie.consensus.Bytes;
 import coterie.consensus.Entry;
 import coterie.consensus.Generation;
+import coterie.consensus.LogMessage;
 import coterie.consensus.LogState;
 import coterie.consensus.ProposalId;
 import coterie.consensus.Slot;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
+import coterie.consensus.member.DurableState;
+import coterie.consensus.member.MemberMessage;
+import coterie.consensus.member.Persist;
+import coterie.consensus.paxos.AcceptorState;
 import coterie.consensus.paxos.Ballot;
-import coterie.consensus.paxos.DurableState;
 import coterie.consensus.paxos.PaxosMessage;
-import coterie.consensus.paxos.Persist;
 import coterie.consensus.paxos.Vote;
 import coterie.ring.NodeId;
 import coterie.ring.property.Gen;
@@ -43,13 +46,13 @@ class PaxosCodecTest {
     private static final String VOTE_BYTES = "01" + "07" + "03026e32" + COMMAND_BYTES;
     private static final String FIVE = "0000000000000005";
 
-    private static byte[] encode(PaxosMessage message) {
+    private static byte[] encode(LogMessage message) {
         Output out = new Output();
         PaxosCodec.encode(message, out);
         return out.toBytes();
     }
 
-    private static void assertLayout(PaxosMessage message, String hex) {
+    private static void assertLayout(LogMessage message, String hex) {
         assertThat(HexFormat.of().formatHex(encode(message))).isEqualTo("01" + hex);
     }
 
@@ -115,7 +118,7 @@ class PaxosCodecTest {
         assertThatExceptionOfType(MalformedException.class)
                 .isThrownBy(() -> PaxosCodec.decode(new Input(new byte[] {2})))
                 .withMessageContaining("format 2");
-        byte[] unknown = encode(new PaxosMessage.Superseded(Generation.FIRST));
+        byte[] unknown = encode(new MemberMessage.Superseded(Generation.FIRST));
         unknown[1] = 99;
         assertThatExceptionOfType(MalformedException.class)
                 .isThrownBy(() -> PaxosCodec.decode(new Input(unknown)))
@@ -153,7 +156,7 @@ class PaxosCodecTest {
                 new PaxosMessage.Chosen(life, SLOT, BALLOT, COMMAND),
                 "09" + LIFE + "07" + "03026e32" + COMMAND_BYTES);
         assertLayout(
-                new PaxosMessage.Propose(life, change),
+                new MemberMessage.Propose(life, change),
                 "0a"
                         + LIFE
                         + "02"
@@ -164,9 +167,9 @@ class PaxosCodecTest {
                         + "01"
                         + "026e31"
                         + FIVE);
-        assertLayout(new PaxosMessage.CatchUp(life, SLOT, 5), "0b" + LIFE + "07" + FIVE);
+        assertLayout(new MemberMessage.CatchUp(life, SLOT, 5), "0b" + LIFE + "07" + FIVE);
         assertLayout(
-                new PaxosMessage.Entries(life, SLOT, List.of(COMMAND), SLOT.next(), N2),
+                new MemberMessage.Entries(life, SLOT, List.of(COMMAND), SLOT.next(), N2),
                 "0c" + LIFE + "07" + "01" + COMMAND_BYTES + "08" + "01" + "026e32");
         Snapshot snapshot =
                 new Snapshot(
@@ -176,7 +179,7 @@ class PaxosCodecTest {
                         List.of(new Snapshot.Chosen(COMMAND.id(), SLOT, true)),
                         Bytes.copyOf(new byte[] {8}));
         assertLayout(
-                new PaxosMessage.Install(snapshot),
+                new MemberMessage.Install(snapshot),
                 "0d"
                         + LIFE
                         + "07"
@@ -191,9 +194,9 @@ class PaxosCodecTest {
                         + "01"
                         + "01"
                         + "08");
-        assertLayout(new PaxosMessage.Enrol(life, 5), "0e" + LIFE + FIVE);
-        assertLayout(new PaxosMessage.Enrolled(life, 5, 5), "0f" + LIFE + FIVE + FIVE);
-        assertLayout(new PaxosMessage.Superseded(life), "10" + LIFE);
+        assertLayout(new MemberMessage.Enrol(life, 5), "0e" + LIFE + FIVE);
+        assertLayout(new MemberMessage.Enrolled(life, 5, 5), "0f" + LIFE + FIVE + FIVE);
+        assertLayout(new MemberMessage.Superseded(life), "10" + LIFE);
     }
 
     @Test
@@ -203,7 +206,10 @@ class PaxosCodecTest {
                         .with(new Persist.Noted(N2, 5))
                         .with(new Persist.Enrolled())
                         .with(new Persist.Chosen(Slot.FIRST, COMMAND))
-                        .with(new Persist.Accepted(new Vote(SLOT, BALLOT, COMMAND)));
+                        .with(
+                                new Persist.Voted(
+                                        new AcceptorState(
+                                                BALLOT, new Vote(SLOT, BALLOT, COMMAND))));
         String founding = "00" + "01" + "026e31" + "0000000000000000" + "00" + "00";
         assertThat(HexFormat.of().formatHex(DurableStateCodec.encode(state)))
                 .isEqualTo(

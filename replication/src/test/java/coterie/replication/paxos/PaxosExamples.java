@@ -3,12 +3,15 @@ package coterie.replication.paxos;
 import coterie.consensus.Bytes;
 import coterie.consensus.Entry;
 import coterie.consensus.Generation;
+import coterie.consensus.LogMessage;
 import coterie.consensus.ProposalId;
 import coterie.consensus.Slot;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
+import coterie.consensus.member.DurableState;
+import coterie.consensus.member.MemberMessage;
+import coterie.consensus.paxos.AcceptorState;
 import coterie.consensus.paxos.Ballot;
-import coterie.consensus.paxos.DurableState;
 import coterie.consensus.paxos.PaxosMessage;
 import coterie.consensus.paxos.Vote;
 import coterie.ring.NodeId;
@@ -66,7 +69,7 @@ public final class PaxosExamples {
                             BYTES.from(random));
 
     /** All kinds of messages. */
-    public static final Gen<PaxosMessage> MESSAGES =
+    public static final Gen<LogMessage> MESSAGES =
             random -> {
                 Generation life = GENERATIONS.from(random);
                 Slot slot = SLOTS.from(random);
@@ -91,19 +94,19 @@ public final class PaxosExamples {
                     case 6 -> new PaxosMessage.Refuse(life, slot, ballot, BALLOTS.from(random));
                     case 7 -> new PaxosMessage.Unadmitted(life, slot, ballot, number);
                     case 8 -> new PaxosMessage.Chosen(life, slot, ballot, entry);
-                    case 9 -> new PaxosMessage.Propose(life, entry);
-                    case 10 -> new PaxosMessage.CatchUp(life, slot, number);
+                    case 9 -> new MemberMessage.Propose(life, entry);
+                    case 10 -> new MemberMessage.CatchUp(life, slot, number);
                     case 11 ->
-                            new PaxosMessage.Entries(
+                            new MemberMessage.Entries(
                                     life,
                                     slot,
                                     Gen.lists(ENTRIES, 0, 3).from(random),
                                     SLOTS.from(random),
                                     random.nextBoolean() ? NODES.from(random) : null);
-                    case 12 -> new PaxosMessage.Install(SNAPSHOTS.from(random));
-                    case 13 -> new PaxosMessage.Enrol(life, number);
-                    case 14 -> new PaxosMessage.Enrolled(life, number, random.nextLong());
-                    default -> new PaxosMessage.Superseded(life);
+                    case 12 -> new MemberMessage.Install(SNAPSHOTS.from(random));
+                    case 13 -> new MemberMessage.Enrol(life, number);
+                    case 14 -> new MemberMessage.Enrolled(life, number, random.nextLong());
+                    default -> new MemberMessage.Superseded(life);
                 };
             };
 
@@ -120,8 +123,10 @@ public final class PaxosExamples {
                         random.nextLong() | 1,
                         random.nextBoolean(),
                         VOTERS.from(random).incarnations(),
-                        BALLOTS.from(random),
-                        random.nextBoolean() ? VOTES.from(random) : null,
+                        new AcceptorState(
+                                        BALLOTS.from(random),
+                                        random.nextBoolean() ? VOTES.from(random) : null)
+                                .asVotes(),
                         SNAPSHOTS.from(random),
                         entries);
             };

@@ -4,8 +4,14 @@ import coterie.consensus.Entry;
 import coterie.consensus.ProposalId;
 import coterie.consensus.Slot;
 import coterie.consensus.Voters;
-import coterie.consensus.paxos.DurableState;
+import coterie.consensus.history.History;
+import coterie.consensus.history.Item;
+import coterie.consensus.history.Mark;
+import coterie.consensus.member.DurableState;
+import coterie.consensus.paxos.AcceptorState;
 import coterie.consensus.paxos.Vote;
+import coterie.consensus.raft.RaftState;
+import coterie.consensus.zab.ZabState;
 import coterie.replication.agreed.AgreedCodec;
 import coterie.replication.agreed.AgreedState;
 import coterie.ring.Epoch;
@@ -19,6 +25,7 @@ import coterie.storage.StoredRecord;
 import coterie.storage.codec.MalformedException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -44,6 +51,7 @@ final class Chronicle {
     private final Map<NodeId, Slot> saved = new TreeMap<>();
     private final Map<Vote, Map<NodeId, Long>> ballots = new LinkedHashMap<>();
     private final List<Consumer<Membership>> onEpoch = new ArrayList<>();
+    private final TreeMap<Slot, Item> items = new TreeMap<>();
     private AgreedState latest;
     private Voters voters;
 
@@ -64,15 +72,28 @@ final class Chronicle {
         if (!state.entries().isEmpty()) {
             saved.put(node, state.entries().lastKey());
         }
-        Vote vote = state.accepted();
-        if (vote != null) {
-            ballots.computeIfAbsent(vote, _ -> new TreeMap<>()).put(node, state.incarnation());
+        switch (state.votes()) {
+            case AcceptorState(var _, Vote vote) when vote != null ->
+                    ballots.computeIfAbsent(vote, _ -> new TreeMap<>())
+                            .put(node, state.incarnation());
+            case RaftState raft -> note(raft.history());
+            case ZabState zab -> note(zab.history());
+            default -> {}
         }
         Slot covered = state.snapshot().slot();
         if (covered.equals(states.lastKey().next())) {
             countVotes(node, covered);
         }
 
+        for (Item item :
+                items.subMap(
+                                states.lastKey(),
+                                false,
+                                Collections.max(List.of(covered, states.lastKey())),
+                                true)
+                        .values()) {
+            learned(node, states.lastKey().next(), Objects.requireNonNull(item.decision()));
+        }
         AgreedState then = states.get(covered);
         findings.require(
                 then != null && isSame(then, state.snapshot().state().toArray()),
@@ -95,6 +116,23 @@ final class Chronicle {
                 learned(node, slot, vote.entry());
             }
         });
+    }
+
+    /**
+     * For the same reason the latest item for each slot is noted of Raft and ZAB; entries that
+     * reach a disk later are held against it.
+     */
+    private void note(History history) {
+        Mark mark = history.committed();
+        for (Item item : history.after(mark.stamp())) {
+            mark = mark.after(item);
+            if (item.decision() != null) {
+                items.merge(
+                        mark.slot(),
+                        item,
+                        (one, other) -> one.stamp().isBefore(other.stamp()) ? other : one);
+            }
+        }
     }
 
     private static boolean isSame(AgreedState state, byte[] other) {

@@ -5,7 +5,6 @@ import coterie.replication.agreed.Address;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.agreed.HostPort;
 import coterie.replication.cluster.Founding;
-import coterie.replication.paxos.PaxosLog;
 import coterie.replication.shard.Event;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -44,6 +43,7 @@ final class Cluster {
     private final Map<Key, Promises> promises = new TreeMap<>();
     private final KeptHints keptHints = new KeptHints(this);
     private final Chronicle chronicle;
+    private final SimulatedLogs logs;
     private final Doorkeeper doorkeeper;
     private final List<Consumer<NodeId>> onIssue = new ArrayList<>();
     private final Map<Event, Integer> marks = new EnumMap<>(Event.class);
@@ -75,10 +75,11 @@ final class Cluster {
         AgreedState founding = AgreedState.founding(scenario.ring(), addresses(nodes));
         int voters = scenario.turnover().voters();
         Snapshot first = Founding.snapshot(founding, voters);
+        this.logs = new SimulatedLogs(scenario.turnover().log());
         this.chronicle = new Chronicle(findings, founding, first.voters());
         if (scenario.turnover().agreed()) {
             for (NodeId node : nodes) {
-                machine(node).keepAgreement(SimulatedAgreement.disk(PaxosLog.begin(first, random)));
+                machine(node).keepAgreement(logs.disk(first, random));
             }
         }
     }
@@ -354,5 +355,9 @@ final class Cluster {
 
     Map<Event, Integer> marks() {
         return new EnumMap<>(marks);
+    }
+
+    SimulatedLogs logs() {
+        return logs;
     }
 }

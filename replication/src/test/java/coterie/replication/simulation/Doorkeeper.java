@@ -1,7 +1,6 @@
 package coterie.replication.simulation;
 
 import coterie.consensus.Snapshot;
-import coterie.replication.paxos.PaxosLog;
 import java.util.SplittableRandom;
 
 /**
@@ -48,7 +47,7 @@ final class Doorkeeper {
     private void begin(Machine machine, Snapshot log) {
         if (machine.agreement() == null) {
             cluster.chronicle().beginsAnew(machine.id());
-            machine.keepAgreement(SimulatedAgreement.disk(PaxosLog.begin(log, random)));
+            machine.keepAgreement(cluster.logs().disk(log, random));
             machine.comeBack();
         }
     }

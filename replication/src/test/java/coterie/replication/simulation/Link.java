@@ -1,6 +1,9 @@
 package coterie.replication.simulation;
 
+import coterie.replication.message.Message;
+import coterie.replication.message.MessageCodec;
 import coterie.ring.NodeId;
+import coterie.storage.codec.MalformedException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +40,13 @@ final class Link {
 
     /** An encoded message. */
     @SuppressWarnings("ArrayRecordComponent") // on its way, compared by nobody
-    record Packet(String name, byte[] bytes) {}
+    record Packet(String name, byte[] bytes, @Nullable Message unencoded) {
+        MessageCodec.Decoded decode() throws MalformedException {
+            return unencoded == null
+                    ? MessageCodec.decode(bytes, 0, bytes.length)
+                    : new MessageCodec.Known(unencoded);
+        }
+    }
 
     Link(Cluster cluster, NodeProcess owner, NodeId peer) {
         this.cluster = cluster;

@@ -92,7 +92,7 @@ final class Machine {
     boolean mayVoteAs(long incarnation) {
         return !retired
                 && agreement != null
-                && SimulatedAgreement.read(agreement.found()).incarnation() == incarnation;
+                && cluster.logs().read(agreement.found()).incarnation() == incarnation;
     }
 
     /** Ends the process at once; what its disks had not synced is lost. */

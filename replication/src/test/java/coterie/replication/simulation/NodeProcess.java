@@ -3,6 +3,7 @@ package coterie.replication.simulation;
 import coterie.replication.Node;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.cluster.Agreement;
+import coterie.replication.message.Consensus;
 import coterie.replication.message.Message;
 import coterie.replication.message.MessageCodec;
 import coterie.replication.message.Request;
@@ -207,9 +208,15 @@ final class NodeProcess {
     }
 
     private static Packet encode(Message message) {
+        if (!SimulatedLogs.hasCodec(message)) {
+            return new Packet(
+                    ((Consensus) message).message().getClass().getSimpleName(),
+                    new byte[0],
+                    message);
+        }
         Output out = new Output(256);
         MessageCodec.encode(message, out);
-        return new Packet(message.getClass().getSimpleName(), out.toBytes());
+        return new Packet(message.getClass().getSimpleName(), out.toBytes(), null);
     }
 
     /** A message has come. */
@@ -218,9 +225,9 @@ final class NodeProcess {
             return;
         }
         cluster.schedule().note(from + ">" + self() + " " + packet.name(), packet.bytes());
-        byte[] bytes = packet.bytes();
+
         try {
-            if (MessageCodec.decode(bytes, 0, bytes.length) instanceof MessageCodec.Known known) {
+            if (packet.decode() instanceof MessageCodec.Known known) {
                 Message said = sabotage.ofTheRing().incoming(from, known.message());
                 Message heard = sabotage.incoming(said, again);
                 hear(sabotage.sender(from, heard), heard);

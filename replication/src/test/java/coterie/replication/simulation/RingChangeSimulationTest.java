@@ -2,9 +2,12 @@ package coterie.replication.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.consensus.simulation.LogProtocol;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Rings that change at random, while clients work and everything else befalls the cluster, too. */
 class RingChangeSimulationTest {
@@ -64,5 +67,28 @@ class RingChangeSimulationTest {
         Scenario scenario = Scenario.ofChanges(1, MANY_CHANGES, Fault.NONE);
 
         assertThat(Simulation.run(scenario).violations()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"RAFT", "ZAB"})
+    void keepsTheSameRulesOverAnotherLog(LogProtocol log) {
+        keepsEveryRule(log, SEEDS);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"RAFT", "ZAB"})
+    @Tag("long")
+    void keepsTheSameRulesOverAnotherLogOverManySeeds(LogProtocol log) {
+        keepsEveryRule(log, LONG_SEEDS);
+    }
+
+    private static void keepsEveryRule(LogProtocol log, int seeds) {
+        for (long seed = 1; seed <= seeds; seed++) {
+            Simulation.Result result =
+                    Simulation.run(Scenario.ofChanges(seed, CHANGES, Fault.NONE, log));
+
+            assertThat(result.violations()).as("seed %d", seed).isEmpty();
+            assertThat(seed > SEEDS || result.membership().epoch().value() > CHANGES).isTrue();
+        }
     }
 }

@@ -1,5 +1,6 @@
 package coterie.replication.simulation;
 
+import coterie.consensus.simulation.LogProtocol;
 import coterie.replication.shard.HintSettings;
 import coterie.replication.shard.RepairSettings;
 import coterie.ring.Key;
@@ -186,6 +187,11 @@ public record Scenario(
 
     /** The scenario of a seed in which the ring changes so often while clients work. */
     public static Scenario ofChanges(long seed, int changes, Fault fault) {
+        return ofChanges(seed, changes, fault, LogProtocol.PAXOS);
+    }
+
+    /** The same over any protocol of the log. */
+    public static Scenario ofChanges(long seed, int changes, Fault fault, LogProtocol log) {
         SplittableRandom random = new SplittableRandom(seed ^ 0x7E_11);
         int members = random.nextInt(3, 6);
         int partitions = 1 << random.nextInt(2, 5);
@@ -213,7 +219,7 @@ public record Scenario(
                         troubles.longestDownNanos()),
                 Pace.VARIED,
                 upkeep(random),
-                Turnover.draw(random, changes),
+                Turnover.draw(random, changes, log),
                 fault);
     }
 
@@ -243,7 +249,8 @@ public record Scenario(
                         plain.voters(),
                         plain.leaseNanos(),
                         driftMillionths,
-                        false),
+                        false,
+                        LogProtocol.PAXOS),
                 fault);
     }
 

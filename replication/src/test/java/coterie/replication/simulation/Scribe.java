@@ -180,9 +180,9 @@ final class Scribe implements Narrator {
     }
 
     private static Message decoded(Packet packet) {
-        byte[] bytes = packet.bytes();
+
         try {
-            if (MessageCodec.decode(bytes, 0, bytes.length) instanceof MessageCodec.Known known) {
+            if (packet.decode() instanceof MessageCodec.Known known) {
                 return known.message();
             }
         } catch (MalformedException malformed) {

@@ -1,16 +1,13 @@
 package coterie.replication.simulation;
 
-import coterie.consensus.LogState;
-import coterie.consensus.paxos.DurableState;
+import coterie.consensus.member.DurableState;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.cluster.Agreement;
 import coterie.replication.cluster.AgreementListener;
 import coterie.replication.cluster.DiskRegistration;
-import coterie.replication.paxos.DurableStateCodec;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.StateStore;
 import coterie.ring.NodeId;
-import coterie.storage.codec.MalformedException;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
@@ -40,10 +37,11 @@ final class SimulatedAgreement implements AgreementListener {
         this.cluster = cluster;
         this.process = process;
         // A crash may have left a save on the disk that was never reported as durable.
-        DurableState found = read(disk.found());
+        DurableState found = cluster.logs().read(disk.found());
         cluster.chronicle().saved(process.self(), found);
         this.agreement =
                 new Agreement(
+                        cluster.logs(),
                         process.self(),
                         found,
                         (state, durable) -> save(store, state, durable),
@@ -82,24 +80,11 @@ final class SimulatedAgreement implements AgreementListener {
         return state.membership().former().contains(node);
     }
 
-    /** Where a machine keeps its part from now on, which begins with this state. */
-    static StateDisk disk(LogState first) {
-        return new StateDisk(DurableStateCodec.encode(first));
-    }
-
-    static DurableState read(byte[] state) {
-        try {
-            return (DurableState) DurableStateCodec.decode(state);
-        } catch (MalformedException malformed) {
-            throw new IllegalStateException("a node saves what cannot be read", malformed);
-        }
-    }
-
     private void save(StateStore store, byte[] state, Runnable durable) {
         store.save(
                 state,
                 () -> {
-                    cluster.chronicle().saved(process.self(), read(state));
+                    cluster.chronicle().saved(process.self(), cluster.logs().read(state));
                     durable.run();
                 });
     }

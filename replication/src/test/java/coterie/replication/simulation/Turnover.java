@@ -1,5 +1,6 @@
 package coterie.replication.simulation;
 
+import coterie.consensus.simulation.LogProtocol;
 import java.util.SplittableRandom;
 
 /**
@@ -13,6 +14,7 @@ import java.util.SplittableRandom;
  * @param leaseNanos how long a lease lasts
  * @param driftMillionths how much a clock gains or loses at most, of a million
  * @param settings whether the properties of buckets change on the way; clients do without them then
+ * @param log by which protocol they agree
  */
 public record Turnover(
         boolean agreed,
@@ -22,7 +24,8 @@ public record Turnover(
         int voters,
         long leaseNanos,
         int driftMillionths,
-        boolean settings) {
+        boolean settings,
+        LogProtocol log) {
 
     /** What is agreed on with drift of the clocks: one part in a hundred. */
     static final int MOST_DRIFT_MILLIONTHS = 10_000;
@@ -30,13 +33,15 @@ public record Turnover(
     private static final long LEASE_NANOS = 2_000 * Scenario.MILLIS;
 
     /** The ring never changes, and nobody agrees on anything. */
-    public static final Turnover NONE = new Turnover(false, 0, 0, 1, 1, LEASE_NANOS, 0, false);
+    public static final Turnover NONE =
+            new Turnover(false, 0, 0, 1, 1, LEASE_NANOS, 0, false, LogProtocol.PAXOS);
 
     /** Nodes agree, and whoever wants a change has to ask for it. */
-    static final Turnover ON_DEMAND = new Turnover(true, 0, 0, 1, 3, LEASE_NANOS, 0, false);
+    static final Turnover ON_DEMAND =
+            new Turnover(true, 0, 0, 1, 3, LEASE_NANOS, 0, false, LogProtocol.PAXOS);
 
     /** As the random source has it, with so many changes. */
-    static Turnover draw(SplittableRandom random, int changes) {
+    static Turnover draw(SplittableRandom random, int changes, LogProtocol log) {
         return new Turnover(
                 true,
                 changes,
@@ -45,7 +50,8 @@ public record Turnover(
                 random.nextBoolean() ? 3 : 5,
                 random.nextLong(600, 3_000) * Scenario.MILLIS,
                 random.nextInt(3) == 0 ? 0 : MOST_DRIFT_MILLIONTHS,
-                random.nextBoolean());
+                random.nextBoolean(),
+                log);
     }
 
     /** The rate at which a machine's clock is off: anything up to the bound, which is likely. */

@@ -56,8 +56,9 @@ final class ClassicCommit {
         return fates;
     }
 
-    private void send(String from, String to, Runnable arrival) {
+    private void send(String from, String to, String what, Runnable arrival) {
         network.add(() -> {
+            play.message(from, to, what);
             if (play.reaches(from, to)) {
                 arrival.run();
             }
@@ -69,7 +70,13 @@ final class ClassicCommit {
         stages.put(COORDINATOR, stage);
         play.tell(COORDINATOR, words);
         for (String node : CommitPlay.NODES.subList(1, CommitPlay.NODES.size())) {
-            send(COORDINATOR, node, () -> follow(node, stage));
+            send(
+                    COORDINATOR,
+                    node,
+                    stage == Stage.PREPARED
+                            ? "Prepare"
+                            : stage == Stage.COMMITTED ? "Commit" : "PreCommit",
+                    () -> follow(node, stage));
         }
     }
 
@@ -82,7 +89,7 @@ final class ClassicCommit {
                     case PRE_COMMITTED -> "pre-commits";
                     default -> "commits";
                 });
-        send(node, COORDINATOR, () -> acknowledge(stage));
+        send(node, COORDINATOR, stage == Stage.PREPARED ? "Yes" : "Ack", () -> acknowledge(stage));
     }
 
     private void acknowledge(Stage stage) {

@@ -1,9 +1,11 @@
 package coterie.replication.transaction;
 
+import coterie.consensus.simulation.Play;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 
 /**
  * One transaction over three nodes that n1 coordinates, told step by step and judged by the rule
@@ -82,6 +84,7 @@ public final class CommitPlay {
     private final Trouble trouble;
     private final int moment;
     private final List<String> lines = new ArrayList<>();
+    private final List<Play.Step> steps = new ArrayList<>();
     private boolean hasStruck;
 
     /**
@@ -100,6 +103,22 @@ public final class CommitPlay {
         return play.lines;
     }
 
+    /** The same for a chart. */
+    public static Play play(Protocol protocol, Trouble trouble) {
+        CommitPlay play = new CommitPlay(trouble, AFTER_THE_VOTES);
+        Verdict verdict = play.run(protocol);
+        List<String> lanes =
+                Stream.concat(NODES.stream(), play.steps.stream().map(Play.Step::from))
+                        .filter(who -> !who.isEmpty())
+                        .distinct()
+                        .toList();
+        return new Play(
+                "One transaction that n1 coordinates: " + protocol + ", " + trouble + ".",
+                lanes,
+                play.steps,
+                List.of(Play.Step.untimed("", "all or nothing: " + verdict.words)));
+    }
+
     Verdict run(Protocol protocol) {
         return Verdict.of(
                 switch (protocol) {
@@ -111,9 +130,18 @@ public final class CommitPlay {
 
     void tell(String who, String what) {
         lines.add(who + " " + what);
+        steps.add(
+                NODES.contains(who)
+                        ? Play.Step.untimed(who, what)
+                        : Play.Step.untimed("disks", lines.getLast()));
         if (lines.size() == moment) {
             strike();
         }
+    }
+
+    /** Charts show it; the transcript tells only what comes of it. */
+    void message(String from, String to, String what) {
+        steps.add(new Play.Step("", from, to, !reaches(from, to), what));
     }
 
     void votesAreIn() {
@@ -125,10 +153,9 @@ public final class CommitPlay {
     private void strike() {
         if (trouble != Trouble.HEALTHY && !hasStruck) {
             hasStruck = true;
-            lines.add(
-                    trouble == Trouble.PARTITION
-                            ? "-- n1 is cut off from n2 and n3"
-                            : "-- n1 dies");
+            String what = trouble == Trouble.PARTITION ? "n1 is cut off from n2 and n3" : "n1 dies";
+            lines.add("-- " + what);
+            steps.add(Play.Step.untimed("", what));
         }
     }
 

@@ -1,0 +1,46 @@
+package coterie.consensus.history;
+
+import coterie.consensus.LogMessage;
+import coterie.consensus.Voters;
+import coterie.consensus.member.Turn;
+import coterie.ring.NodeId;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/**
+ * A candidate's question to the voters, itself among them, which it repeats until a majority has
+ * agreed.
+ */
+public final class Canvass {
+    private final Voters voters;
+    private final LogMessage question;
+    private final SortedSet<NodeId> missing;
+    private long askedNanos;
+
+    public Canvass(Voters voters, LogMessage question, Turn turn) {
+        this.voters = voters;
+        this.question = question;
+        this.missing = new TreeSet<>(voters.nodes());
+        askedNanos = turn.nowNanos();
+        turn.send(missing, question);
+    }
+
+    public LogMessage question() {
+        return question;
+    }
+
+    public void askAgainAfter(long nanos, Turn turn) {
+        if (turn.nowNanos() - askedNanos >= nanos) {
+            askedNanos = turn.nowNanos();
+            turn.send(missing, question);
+        }
+    }
+
+    /** Counts a consent, and returns whether a majority has given it. */
+    public boolean isWonBy(NodeId voter, Signature signature) {
+        if (signature.counts(voter, voters)) {
+            missing.remove(voter);
+        }
+        return voters.size() - missing.size() >= voters.majority();
+    }
+}

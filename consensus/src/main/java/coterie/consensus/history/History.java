@@ -1,0 +1,101 @@
+package coterie.consensus.history;
+
+import coterie.consensus.Slot;
+import coterie.consensus.Snapshot;
+import coterie.consensus.Voters;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The items that a node holds. Two histories with an item of the same stamp are equal up to it,
+ * since one leader made that item, once, and a follower takes it only behind the item that the
+ * leader had before it.
+ *
+ * @param base what the items came to that a snapshot has replaced
+ */
+public record History(Mark base, Mark committed, Mark last, List<Item> items) {
+    /** An empty one. A node that is no founder learns who votes from the items that it is sent. */
+    public static History empty(Snapshot known) {
+        Mark start =
+                new Mark(
+                        Stamp.ZERO,
+                        Slot.ZERO,
+                        known.slot().equals(Slot.ZERO) ? known.voters() : Voters.NOBODY,
+                        null);
+        return of(start, start, List.of());
+    }
+
+    private static History of(Mark base, Mark committed, List<Item> items) {
+        return new History(base, committed, fold(base, items), List.copyOf(items));
+    }
+
+    private static Mark fold(Mark from, List<Item> items) {
+        Mark mark = from;
+        for (Item item : items) {
+            mark = mark.after(item);
+        }
+        return mark;
+    }
+
+    private int countUpTo(Stamp stamp) {
+        int count = items.size();
+        while (count > 0 && stamp.isBefore(items.get(count - 1).stamp())) {
+            count--;
+        }
+        return count;
+    }
+
+    /** Whether it has this item of a leader's; what is committed every later leader has alike. */
+    public boolean has(Stamp stamp) {
+        int count = countUpTo(stamp);
+        return !base.stamp().isBefore(stamp)
+                || (count > 0 && items.get(count - 1).stamp().equals(stamp));
+    }
+
+    public List<Item> after(Stamp stamp) {
+        return items.subList(countUpTo(stamp), items.size());
+    }
+
+    /**
+     * Takes a leader's items behind one that it has. Its own go only where they differ, since a
+     * late message must not take back what a later one brought.
+     */
+    public History merge(Stamp previous, List<Item> theirs) {
+        Stamp common = previous;
+        for (int i = 0; i < theirs.size(); i++) {
+            if (!has(theirs.get(i).stamp())) {
+                List<Item> merged = new ArrayList<>(cutAfter(common).items);
+                merged.addAll(theirs.subList(i, theirs.size()));
+                return of(base, committed, merged);
+            }
+            common = theirs.get(i).stamp();
+        }
+        return this;
+    }
+
+    /**
+     * The same without the later items.
+     *
+     * @throws IllegalStateException where a committed item would go: the protocol is broken
+     */
+    public History cutAfter(Stamp stamp) {
+        if (stamp.isBefore(committed.stamp())) {
+            throw new IllegalStateException(
+                    committed.stamp() + " is committed, and would be cut after " + stamp);
+        }
+        return of(base, committed, items.subList(0, countUpTo(stamp)));
+    }
+
+    /** At twice as many committed items as are to be kept, the older ones go. */
+    History commit(Mark upTo, int kept) {
+        int count = countUpTo(upTo.stamp());
+        int dropped = count >= 2 * kept ? count - kept : 0;
+        return of(
+                fold(base, items.subList(0, dropped)), upTo, items.subList(dropped, items.size()));
+    }
+
+    /** Begins at a leader's snapshot, and keeps what it has acknowledged beyond that. */
+    History leapTo(Mark mark) {
+        return of(mark, mark, has(mark.stamp()) ? after(mark.stamp()) : List.of());
+    }
+}

@@ -1,0 +1,100 @@
+package coterie.consensus.history;
+
+import coterie.consensus.Voters;
+import coterie.consensus.member.Turn;
+import coterie.ring.NodeId;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a leader knows of one follower. Times are the leader's own: each answer echoes when its
+ * question was sent.
+ */
+public final class Progress {
+    private @Nullable Signature signature;
+    private @Nullable Stamp matched;
+    private @Nullable Stamp sent;
+    private Stamp toldCommitted = Stamp.ZERO;
+    private long echoedNanos;
+    private long askedNanos;
+    private long rewoundNanos;
+
+    Progress(long longAgoNanos) {
+        echoedNanos = longAgoNanos;
+        askedNanos = longAgoNanos;
+        rewoundNanos = longAgoNanos;
+    }
+
+    /**
+     * Returns false for a late answer from a disk that is lost; with a new disk all that was
+     * matched is void.
+     */
+    boolean heard(Signature said, long sentNanos) {
+        boolean isLater = sentNanos - echoedNanos > 0;
+        if (signature != null && signature.incarnation() != said.incarnation()) {
+            if (!isLater) {
+                return false;
+            }
+            matched = null;
+        }
+        if (isLater || signature == null) {
+            signature = said;
+            echoedNanos = sentNanos;
+        }
+        return true;
+    }
+
+    @Nullable Signature signature() {
+        return signature;
+    }
+
+    boolean counts(NodeId node, Voters voters) {
+        return signature != null && signature.counts(node, voters);
+    }
+
+    long echoedNanos() {
+        return echoedNanos;
+    }
+
+    long askedNanos() {
+        return askedNanos;
+    }
+
+    /** Up to where its disk has the leader's history; null until it has said so. */
+    @Nullable Stamp matched() {
+        return matched;
+    }
+
+    public void matches(Stamp stamp) {
+        matched = matched == null || matched.isBefore(stamp) ? stamp : matched;
+    }
+
+    /** The last item that is on its way; null before any is. */
+    public @Nullable Stamp sent() {
+        return sent;
+    }
+
+    public void sent(@Nullable Stamp upTo, Turn turn) {
+        sent = upTo;
+        askedNanos = turn.nowNanos();
+    }
+
+    /**
+     * Goes back after a gap, and returns whether it has: all that was sent behind one gap is
+     * refused, and counts once.
+     */
+    public boolean rewind(Stamp to, long sentNanos, Turn turn) {
+        if (sentNanos - rewoundNanos < 0) {
+            return false;
+        }
+        rewoundNanos = turn.nowNanos();
+        sent = to;
+        return true;
+    }
+
+    /** Notes that it is told of this commit, and returns whether that is news. */
+    public boolean tell(Stamp committed) {
+        boolean isNews = toldCommitted.isBefore(committed);
+        toldCommitted = committed;
+        return isNews;
+    }
+}

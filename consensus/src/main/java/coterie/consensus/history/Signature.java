@@ -1,0 +1,16 @@
+package coterie.consensus.history;
+
+import coterie.consensus.Voters;
+import coterie.ring.NodeId;
+
+/**
+ * Under which disk a node answers. To Raft and ZAB a node that has lost its disk is another server.
+ */
+public record Signature(long incarnation, boolean isEnrolled) {
+    /** Where no incarnation is admitted yet, the one counts that the founders have let in. */
+    boolean counts(NodeId node, Voters voters) {
+        long admitted = voters.incarnationOf(node);
+        return voters.contains(node)
+                && (admitted == Voters.UNKNOWN ? isEnrolled : admitted == incarnation);
+    }
+}

@@ -1,0 +1,103 @@
+package coterie.consensus.member;
+
+import coterie.consensus.Entry;
+import coterie.consensus.LogState;
+import coterie.consensus.Slot;
+import coterie.consensus.Snapshot;
+import coterie.consensus.Voters;
+import coterie.ring.NodeId;
+import java.util.Collections;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.random.RandomGenerator;
+
+/**
+ * All that a node must find again on its disk. Whoever has lost any of it begins {@link #fresh},
+ * under a new incarnation, and its votes count for nothing until the log has admitted that.
+ *
+ * @param incarnation of the acceptor: random, not {@link Voters#UNKNOWN}
+ * @param enrolled whether a founder may vote in slot 1
+ * @param notes the incarnations under which other founders were met
+ * @param votes what the protocol has promised and accepted
+ * @param snapshot what came before the entries
+ * @param entries those chosen, without a gap, up to the last one learned; they may begin before the
+ *     snapshot's slot
+ */
+public record DurableState(
+        long incarnation,
+        boolean enrolled,
+        SortedMap<NodeId, Long> notes,
+        Votes votes,
+        Snapshot snapshot,
+        SortedMap<Slot, Entry> entries)
+        implements LogState {
+
+    /**
+     * Copies.
+     *
+     * @throws IllegalArgumentException where the incarnation is none
+     */
+    public DurableState {
+        if (incarnation == Voters.UNKNOWN) {
+            throw new IllegalArgumentException(
+                    "an acceptor's incarnation cannot be " + incarnation);
+        }
+        notes = Collections.unmodifiableSortedMap(new TreeMap<>(notes));
+        entries = Collections.unmodifiableSortedMap(new TreeMap<>(entries));
+    }
+
+    /** A new acceptor's incarnation. */
+    public static long newIncarnation(RandomGenerator random) {
+        long incarnation = random.nextLong();
+        return incarnation == Voters.UNKNOWN ? newIncarnation(random) : incarnation;
+    }
+
+    /**
+     * That of a node which has cast no vote yet and knows what the snapshot says: a founder's, or,
+     * with {@link Snapshot#NOTHING}, that of one that learns of the log from whomever it asks.
+     */
+    public static DurableState fresh(Snapshot snapshot, long incarnation) {
+        return new DurableState(
+                incarnation, false, new TreeMap<>(), Votes.None.NONE, snapshot, new TreeMap<>());
+    }
+
+    /** The first slot that has not been learned. */
+    public Slot next() {
+        Slot covered = snapshot.slot();
+        return entries.isEmpty() || entries.lastKey().isBefore(covered)
+                ? covered.next()
+                : entries.lastKey().next();
+    }
+
+    @Override
+    public DurableState with(Write write) {
+        return switch ((Persist) write) {
+            case Persist.Began(DurableState state) -> state;
+            case Persist.Voted(Votes cast) ->
+                    new DurableState(incarnation, enrolled, notes, cast, snapshot, entries);
+            case Persist.Chosen(Slot slot, Entry entry) -> {
+                SortedMap<Slot, Entry> longer = new TreeMap<>(entries);
+                longer.put(slot, entry);
+                yield holding(snapshot, longer);
+            }
+            case Persist.Snapshotted(Snapshot newer, Slot keptFrom) ->
+                    holding(newer, entries.tailMap(keptFrom));
+            case Persist.Noted(NodeId founder, long met) -> {
+                SortedMap<NodeId, Long> more = new TreeMap<>(notes);
+                more.put(founder, met);
+                yield enrolling(enrolled, more);
+            }
+            case Persist.Enrolled() -> enrolling(true, notes);
+        };
+    }
+
+    private DurableState holding(Snapshot newSnapshot, SortedMap<Slot, Entry> newEntries) {
+        DurableState changed =
+                new DurableState(incarnation, enrolled, notes, votes, newSnapshot, newEntries);
+        return changed.with(new Persist.Voted(votes.from(changed.next())));
+    }
+
+    private DurableState enrolling(boolean mayVote, SortedMap<NodeId, Long> newNotes) {
+        return new DurableState(incarnation, mayVote, newNotes, votes, snapshot, entries);
+    }
+}

@@ -1,0 +1,32 @@
+package coterie.consensus.paxos;
+
+import coterie.consensus.Slot;
+import coterie.consensus.member.DurableState;
+import coterie.consensus.member.Votes;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What an acceptor keeps on its disk.
+ *
+ * @param promised the highest ballot that was promised
+ * @param accepted the vote in the slot after the last one learned, if it was cast
+ */
+public record AcceptorState(Ballot promised, @Nullable Vote accepted) implements Votes {
+    private static final AcceptorState FRESH = new AcceptorState(Ballot.NONE, null);
+
+    public static AcceptorState of(DurableState state) {
+        return state.votes() instanceof Votes.None ? FRESH : (AcceptorState) state.votes();
+    }
+
+    /** The same, but that equal states are equal objects. */
+    public Votes asVotes() {
+        return equals(FRESH) ? Votes.None.NONE : this;
+    }
+
+    @Override
+    public Votes from(Slot next) {
+        return accepted != null && accepted.slot().isBefore(next)
+                ? new AcceptorState(promised, null)
+                : this;
+    }
+}

@@ -1,0 +1,159 @@
+package coterie.consensus.paxos;
+
+import coterie.consensus.LogMessage;
+import coterie.consensus.member.DurableState;
+import coterie.consensus.member.Log;
+import coterie.consensus.member.LogEvent;
+import coterie.consensus.member.Seat;
+import coterie.consensus.member.Turn;
+import coterie.consensus.member.Voter;
+import coterie.consensus.paxos.PaxosMessage.Accept;
+import coterie.consensus.paxos.PaxosMessage.Accepted;
+import coterie.consensus.paxos.PaxosMessage.Answer;
+import coterie.consensus.paxos.PaxosMessage.Chosen;
+import coterie.consensus.paxos.PaxosMessage.Confirm;
+import coterie.consensus.paxos.PaxosMessage.Confirmed;
+import coterie.consensus.paxos.PaxosMessage.CountedAnswer;
+import coterie.consensus.paxos.PaxosMessage.Prepare;
+import coterie.consensus.paxos.PaxosMessage.Promise;
+import coterie.consensus.paxos.PaxosMessage.Question;
+import coterie.consensus.paxos.PaxosMessage.Refuse;
+import coterie.consensus.paxos.PaxosMessage.Unadmitted;
+import coterie.ring.NodeId;
+
+/**
+ * Multi-Paxos (Lamport, "Paxos Made Simple", 2001) with one entry in flight at a time. It gives
+ * each message to its proposer or its acceptor, unless it should not have been sent: then it is
+ * counted, and changes nothing.
+ */
+public final class Paxos implements Voter {
+    private final Seat seat;
+    private final NodeId self;
+    private final Log log;
+    private final Acceptor acceptor;
+    private final Proposer proposer;
+
+    public Paxos(Seat seat, DurableState found) {
+        this.seat = seat;
+        this.self = seat.self();
+        this.log = seat.log();
+        this.acceptor = new Acceptor(found, log);
+        this.proposer = new Proposer(seat, acceptor);
+    }
+
+    Proposer proposer() {
+        return proposer;
+    }
+
+    @Override
+    public void tick(Turn turn) {
+        proposer.tick(turn);
+    }
+
+    @Override
+    public void resume(Turn turn) {
+        proposer.resume(turn);
+    }
+
+    @Override
+    public void confirm(Turn turn) {
+        proposer.confirm(turn);
+    }
+
+    @Override
+    public boolean isLeading() {
+        return proposer.isLeading();
+    }
+
+    @Override
+    public void receive(NodeId from, LogMessage message, Turn turn) {
+        switch ((PaxosMessage) message) {
+            case Question question -> asked(from, question, turn);
+            case Answer answer -> answered(from, answer, turn);
+            case Chosen chosen -> {
+                if (chosen.ballot().node().equals(from)) {
+                    seat.learner().chosen(from, chosen.slot(), chosen.entry(), turn);
+                } else {
+                    turn.mark(LogEvent.FORGED_BALLOT);
+                }
+            }
+        }
+    }
+
+    private void asked(NodeId from, Question question, Turn turn) {
+        if (!question.ballot().node().equals(from)) {
+            turn.mark(LogEvent.FORGED_BALLOT);
+        } else if (log.next().isBefore(question.slot())) {
+            seat.learner().catchUp(from, turn);
+        } else if (question.slot().isBefore(log.next())) {
+            seat.learner()
+                    .teach(
+                            from,
+                            question.slot(),
+                            isLeading() ? self : seat.leadership().leader(turn.nowNanos()),
+                            turn);
+        } else if (!log.voters().contains(from) || !log.voters().contains(self)) {
+            turn.mark(LogEvent.NOT_A_VOTER);
+        } else if (seat.enrolment().mayVote()) {
+            vote(from, question, turn);
+        } else if (!log.voters().isFounding()) {
+            turn.send(
+                    from,
+                    new Unadmitted(
+                            seat.generation(),
+                            question.slot(),
+                            question.ballot(),
+                            seat.incarnation()));
+        }
+    }
+
+    private void vote(NodeId from, Question question, Turn turn) {
+        if (!from.equals(self) && !question.ballot().isBelow(acceptor.promised())) {
+            if (question instanceof Prepare) {
+                seat.leadership().postpone(turn.nowNanos());
+            } else {
+                seat.leadership().heard(from, turn.nowNanos());
+            }
+        }
+        switch (question) {
+            case Prepare prepare -> acceptor.prepare(from, prepare, turn);
+            case Accept accept -> acceptor.accept(from, accept, turn);
+            case Confirm confirm -> acceptor.confirm(from, confirm, turn);
+        }
+    }
+
+    private void answered(NodeId from, Answer answer, Turn turn) {
+        if (!answer.ballot().node().equals(self) || proposer.ballot().isBelow(answer.ballot())) {
+            turn.mark(LogEvent.FORGED_BALLOT);
+        } else if (log.next().isBefore(answer.slot())) {
+            turn.mark(LogEvent.IMPOSSIBLE_SLOT);
+        } else if (answer.slot().isBefore(log.next()) && isOfOneSlot(answer)) {
+            turn.mark(LogEvent.STALE_ANSWER);
+        } else if (!log.voters().contains(from)) {
+            turn.mark(LogEvent.NOT_A_VOTER);
+        } else if (answer instanceof CountedAnswer counted
+                && !log.voters().admits(from, counted.incarnation())) {
+            turn.mark(LogEvent.UNADMITTED_VOTE);
+        } else {
+            counted(from, answer, turn);
+        }
+    }
+
+    /** What a ballot has come to is worth knowing whichever slot the question was about. */
+    private static boolean isOfOneSlot(Answer answer) {
+        return switch (answer) {
+            case Promise _, Accepted _, Unadmitted _ -> true;
+            case Confirmed _, Refuse _ -> false;
+        };
+    }
+
+    private void counted(NodeId from, Answer answer, Turn turn) {
+        switch (answer) {
+            case Promise promise -> proposer.promised(from, promise, turn);
+            case Accepted accepted -> proposer.accepted(from, accepted, turn);
+            case Confirmed confirmed -> proposer.confirmed(from, confirmed, turn);
+            case Refuse refuse -> proposer.refused(refuse, turn);
+            case Unadmitted unadmitted -> proposer.unadmitted(from, unadmitted, turn);
+        }
+    }
+}

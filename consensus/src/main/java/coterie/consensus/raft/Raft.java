@@ -1,0 +1,145 @@
+package coterie.consensus.raft;
+
+import coterie.consensus.LogMessage;
+import coterie.consensus.history.Canvass;
+import coterie.consensus.history.Inform;
+import coterie.consensus.history.Journal;
+import coterie.consensus.member.DurableState;
+import coterie.consensus.member.LogEvent;
+import coterie.consensus.member.Seat;
+import coterie.consensus.member.Turn;
+import coterie.consensus.member.Voter;
+import coterie.consensus.raft.RaftMessage.AppendEntries;
+import coterie.consensus.raft.RaftMessage.Appended;
+import coterie.consensus.raft.RaftMessage.InstallSnapshot;
+import coterie.consensus.raft.RaftMessage.RequestVote;
+import coterie.consensus.raft.RaftMessage.StaleTerm;
+import coterie.consensus.raft.RaftMessage.Vote;
+import coterie.ring.NodeId;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A server of Raft, and its election (§5.2): it is a candidate while it has a canvass, and else
+ * leads or follows.
+ */
+public final class Raft implements Voter {
+    private final Seat seat;
+    private final Journal journal;
+    private final Follower follower;
+    private @Nullable Canvass canvass;
+    private @Nullable Leader leader;
+
+    public Raft(Seat seat, DurableState found) {
+        RaftState state = RaftState.of(found);
+        this.seat = seat;
+        this.journal = new Journal(seat, state.history());
+        this.follower = new Follower(seat, journal, state);
+    }
+
+    /** Time-outs are random, so that one candidate is usually through before the next begins. */
+    @Override
+    public void tick(Turn turn) {
+        if (leader == null && seat.leadership().isDue(turn.nowNanos()) && journal.mayLead()) {
+            campaign(follower.term() + 1, true, turn);
+        } else if (canvass != null) {
+            canvass.askAgainAfter(seat.settings().retryNanos(), turn);
+        }
+    }
+
+    private void campaign(long term, boolean isPre, Turn turn) {
+        seat.leadership().postpone(turn.nowNanos());
+        canvass =
+                new Canvass(
+                        journal.voters(),
+                        new RequestVote(seat.generation(), term, isPre, journal.last()),
+                        turn);
+    }
+
+    @Override
+    public void receive(NodeId from, LogMessage message, Turn turn) {
+        if (message instanceof Inform inform) {
+            seat.learner().chosen(from, inform.slot(), inform.entry(), turn);
+            return;
+        }
+        RaftMessage said = (RaftMessage) message;
+        if (said.term() > follower.term() && !said.isPre()) {
+            stepDown(turn);
+            follower.enter(said.term(), null, turn);
+        }
+        if (said.term() >= follower.term() + (said.isPre() ? 1 : 0)) {
+            take(from, said, turn);
+        } else if (said.asksForVote()) {
+            turn.send(from, new StaleTerm(seat.generation(), follower.term()));
+        }
+    }
+
+    private void take(NodeId from, RaftMessage message, Turn turn) {
+        switch (message) {
+            case RequestVote request -> follower.vote(from, request, turn);
+            case Vote vote -> count(from, vote, turn);
+            case AppendEntries append -> {
+                canvass = null;
+                follower.append(from, append, turn);
+            }
+            case InstallSnapshot install -> {
+                canvass = null;
+                follower.install(from, install, turn);
+            }
+            case Appended answer -> {
+                if (leader != null) {
+                    leader.appended(from, answer, turn);
+                    follower.save(turn);
+                }
+            }
+            case StaleTerm _ -> {}
+        }
+    }
+
+    private void count(NodeId from, Vote vote, Turn turn) {
+        boolean isWon =
+                canvass != null
+                        && canvass.question() instanceof RequestVote asked
+                        && asked.term() == vote.term()
+                        && asked.isPre() == vote.isPre()
+                        && canvass.isWonBy(from, vote.signature());
+        if (isWon && vote.isPre()) {
+            follower.enter(vote.term(), seat.self(), turn);
+            campaign(vote.term(), false, turn);
+        } else if (isWon) {
+            canvass = null;
+            leader = new Leader(seat, journal, vote.term(), turn);
+        }
+    }
+
+    @Override
+    public void resume(Turn turn) {
+        if (leader != null) {
+            leader.replicate(turn);
+            if (!leader.followers().confirm(turn)) {
+                stepDown(turn);
+            }
+        }
+    }
+
+    private void stepDown(Turn turn) {
+        if (leader != null) {
+            turn.mark(LogEvent.STEPPED_DOWN);
+            seat.leadership().lost(turn.nowNanos());
+        }
+        leader = null;
+        canvass = null;
+    }
+
+    @Override
+    public void confirm(Turn turn) {
+        if (leader != null) {
+            leader.followers().wantConfirmation(turn);
+            resume(turn);
+        }
+    }
+
+    @Override
+    public boolean isLeading() {
+        return leader != null;
+    }
+}

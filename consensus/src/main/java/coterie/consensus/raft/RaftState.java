@@ -1,0 +1,16 @@
+package coterie.consensus.raft;
+
+import coterie.consensus.history.History;
+import coterie.consensus.member.DurableState;
+import coterie.consensus.member.Votes;
+import coterie.ring.NodeId;
+import org.jspecify.annotations.Nullable;
+
+/** What a server keeps on its disk (figure 2). */
+public record RaftState(long term, @Nullable NodeId votedFor, History history) implements Votes {
+    public static RaftState of(DurableState state) {
+        return state.votes() instanceof Votes.None
+                ? new RaftState(0, null, History.empty(state.snapshot()))
+                : (RaftState) state.votes();
+    }
+}

@@ -1,0 +1,170 @@
+package coterie.consensus.zab;
+
+import coterie.consensus.LogMessage;
+import coterie.consensus.history.Canvass;
+import coterie.consensus.history.Inform;
+import coterie.consensus.history.Journal;
+import coterie.consensus.member.DurableState;
+import coterie.consensus.member.LogEvent;
+import coterie.consensus.member.Seat;
+import coterie.consensus.member.Turn;
+import coterie.consensus.member.Voter;
+import coterie.consensus.zab.ZabMessage.Ack;
+import coterie.consensus.zab.ZabMessage.AckEpoch;
+import coterie.consensus.zab.ZabMessage.CurrentEpoch;
+import coterie.consensus.zab.ZabMessage.Looking;
+import coterie.consensus.zab.ZabMessage.NewEpoch;
+import coterie.consensus.zab.ZabMessage.OfLeader;
+import coterie.consensus.zab.ZabMessage.StaleEpoch;
+import coterie.ring.NodeId;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A process of ZAB, and its discovery. The paper's leader fetches the most recent history of a
+ * majority; here, as in ZooKeeper, only a candidate that has it goes on.
+ */
+public final class Zab implements Voter {
+    private final Seat seat;
+    private final Journal journal;
+    private final Follower follower;
+    private final SortedMap<NodeId, AckEpoch> promises = new TreeMap<>();
+    private long highestEpoch;
+    private @Nullable Canvass canvass;
+    private @Nullable Leader leader;
+
+    public Zab(Seat seat, DurableState found) {
+        ZabState state = ZabState.of(found);
+        this.seat = seat;
+        this.journal = new Journal(seat, state.history());
+        this.follower = new Follower(seat, journal, state);
+    }
+
+    /** The paper leaves the choice of a candidate to an oracle, which is a random time-out here. */
+    @Override
+    public void tick(Turn turn) {
+        if (leader == null && seat.leadership().isDue(turn.nowNanos()) && journal.mayLead()) {
+            seat.leadership().postpone(turn.nowNanos());
+            canvass =
+                    new Canvass(
+                            journal.voters(),
+                            new Looking(seat.generation(), follower.recency()),
+                            turn);
+        } else if (canvass != null) {
+            canvass.askAgainAfter(seat.settings().retryNanos(), turn);
+        }
+    }
+
+    @Override
+    public void receive(NodeId from, LogMessage message, Turn turn) {
+        if (message instanceof Inform inform) {
+            seat.learner().chosen(from, inform.slot(), inform.entry(), turn);
+            return;
+        }
+        switch ((ZabMessage) message) {
+            case Looking offer -> follower.support(from, offer, turn);
+            case CurrentEpoch support -> supported(from, support, turn);
+            case OfLeader said -> follow(from, said, turn);
+            case AckEpoch promise -> promised(from, promise, turn);
+            case Ack ack -> {
+                if (leader != null && ack.epoch() == follower.acceptedEpoch()) {
+                    leader.acknowledged(from, ack, turn);
+                    follower.save(turn);
+                }
+            }
+            case StaleEpoch stale -> heardOf(stale.acceptedEpoch(), null, turn);
+        }
+    }
+
+    /**
+     * The candidate promises the epoch to itself first, so that no later life of it uses the same
+     * one.
+     */
+    private void supported(NodeId from, CurrentEpoch support, Turn turn) {
+        highestEpoch = Math.max(highestEpoch, support.acceptedEpoch());
+        if (canvass != null
+                && canvass.question() instanceof Looking
+                && canvass.isWonBy(from, support.signature())) {
+            long epoch = Math.max(highestEpoch, follower.acceptedEpoch()) + 1;
+            follower.promise(epoch, seat.self(), turn);
+            promises.clear();
+            canvass =
+                    new Canvass(
+                            journal.voters(),
+                            new NewEpoch(seat.generation(), epoch, turn.nowNanos()),
+                            turn);
+        }
+    }
+
+    private void promised(NodeId from, AckEpoch promise, Turn turn) {
+        if (promise.epoch() != follower.acceptedEpoch()) {
+            turn.mark(LogEvent.STALE_ANSWER);
+        } else if (leader != null) {
+            leader.synchronise(from, promise, turn);
+        } else if (canvass != null
+                && canvass.question() instanceof NewEpoch
+                && promise.isFirst()
+                && !follower.recency().isBehind(promise.recency())) {
+            promises.put(from, promise);
+            if (canvass.isWonBy(from, promise.signature())) {
+                Leader elected = new Leader(seat, journal, promise.epoch(), turn);
+                follower.lead(turn);
+                promises.forEach((node, one) -> elected.synchronise(node, one, turn));
+                leader = elected;
+                canvass = null;
+            }
+        }
+    }
+
+    private void follow(NodeId from, OfLeader said, Turn turn) {
+        if (said.epoch() < follower.acceptedEpoch()) {
+            turn.send(from, new StaleEpoch(seat.generation(), follower.acceptedEpoch()));
+            return;
+        }
+        heardOf(said.epoch(), from, turn);
+        if (!(said instanceof NewEpoch)) {
+            canvass = null;
+        }
+        follower.follow(from, said, turn);
+    }
+
+    private void heardOf(long epoch, @Nullable NodeId candidate, Turn turn) {
+        if (epoch > follower.acceptedEpoch()) {
+            stepDown(turn);
+            follower.promise(epoch, candidate, turn);
+        }
+    }
+
+    @Override
+    public void resume(Turn turn) {
+        if (leader != null) {
+            leader.broadcast(turn);
+            if (!leader.followers().confirm(turn)) {
+                stepDown(turn);
+            }
+        }
+    }
+
+    private void stepDown(Turn turn) {
+        if (leader != null) {
+            turn.mark(LogEvent.STEPPED_DOWN);
+            seat.leadership().lost(turn.nowNanos());
+        }
+        leader = null;
+        canvass = null;
+    }
+
+    @Override
+    public void confirm(Turn turn) {
+        if (leader != null) {
+            leader.followers().wantConfirmation(turn);
+            resume(turn);
+        }
+    }
+
+    @Override
+    public boolean isLeading() {
+        return leader != null;
+    }
+}

@@ -1,0 +1,23 @@
+package coterie.consensus.zab;
+
+import coterie.consensus.history.History;
+import coterie.consensus.member.DurableState;
+import coterie.consensus.member.Votes;
+import coterie.ring.NodeId;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a process keeps on its disk.
+ *
+ * @param acceptedEpoch the last one that it has promised
+ * @param currentEpoch that of the last leader whose history it has taken
+ */
+public record ZabState(
+        long acceptedEpoch, @Nullable NodeId promisedTo, long currentEpoch, History history)
+        implements Votes {
+    public static ZabState of(DurableState state) {
+        return state.votes() instanceof Votes.None
+                ? new ZabState(0, null, 0, History.empty(state.snapshot()))
+                : (ZabState) state.votes();
+    }
+}

@@ -1,0 +1,31 @@
+package coterie.consensus.simulation;
+
+import coterie.consensus.member.DurableState;
+import coterie.consensus.member.Seat;
+import coterie.consensus.member.Voter;
+import coterie.consensus.paxos.Paxos;
+import coterie.consensus.raft.Raft;
+import coterie.consensus.zab.Zab;
+import java.util.Locale;
+
+/** What can stand behind the log. */
+public enum LogProtocol implements Voter.Protocol {
+    PAXOS,
+    RAFT,
+    ZAB;
+
+    @Override
+    public Voter open(Seat seat, DurableState found) {
+        return switch (this) {
+            case PAXOS -> new Paxos(seat, found);
+            case RAFT -> new Raft(seat, found);
+            case ZAB -> new Zab(seat, found);
+        };
+    }
+
+    /** As commands have it. */
+    @Override
+    public String toString() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+}

@@ -1,0 +1,90 @@
+package coterie.consensus.simulation;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** Named processes on the simulator's clock and network, for protocols that keep no log. */
+final class Stage {
+    /** A run of a thousand nodes is counted, and not told. */
+    private static final int MOST_STEPS = 1_000;
+
+    private final Schedule schedule = new Schedule();
+    private final Network network;
+    private final Set<String> down = new TreeSet<>();
+    private final List<Play.Step> steps = new ArrayList<>();
+    private long messages;
+
+    Stage(long seed, double loss, long quickestMillis, long slowestMillis) {
+        network =
+                new Network(
+                        schedule,
+                        new SplittableRandom(seed),
+                        loss,
+                        quickestMillis * Scenario.MILLIS,
+                        slowestMillis * Scenario.MILLIS);
+    }
+
+    SplittableRandom random() {
+        return network.random();
+    }
+
+    long millis() {
+        return schedule.now() / Scenario.MILLIS;
+    }
+
+    long messages() {
+        return messages;
+    }
+
+    void pass(long millis) {
+        schedule.runUntil(schedule.now() + millis * Scenario.MILLIS);
+    }
+
+    /** A timer of a process, which is void if that is down then. */
+    void after(long millis, String who, Runnable task) {
+        schedule.after(millis * Scenario.MILLIS, () -> ifUp(who, task));
+    }
+
+    void send(String from, String to, String text, Runnable arrival) {
+        boolean lost = network.loses() || down.contains(to);
+        messages++;
+        step(from, to, lost, text);
+        if (!lost) {
+            network.deliver(() -> ifUp(to, arrival));
+        }
+    }
+
+    private void ifUp(String who, Runnable task) {
+        if (!down.contains(who)) {
+            task.run();
+        }
+    }
+
+    void crash(String who) {
+        note(who, "crashes");
+        down.add(who);
+    }
+
+    void restart(String who) {
+        note(who, "starts");
+        down.remove(who);
+    }
+
+    void note(String who, String text) {
+        step(who, null, false, text);
+    }
+
+    private void step(String from, @Nullable String to, boolean lost, String text) {
+        if (steps.size() < MOST_STEPS) {
+            steps.add(Play.Step.at(schedule.now(), from, to, lost, text));
+        }
+    }
+
+    Play play(String title, List<String> lanes, String ending) {
+        return new Play(title, lanes, steps, List.of(Play.Step.untimed("", ending)));
+    }
+}

@@ -1,0 +1,36 @@
+package coterie.replication.cluster;
+
+import coterie.consensus.LogState;
+import coterie.consensus.ReplicatedLog;
+import coterie.consensus.StateMachine;
+import coterie.replication.paxos.DurableStateCodec;
+import coterie.replication.paxos.PaxosLog;
+import coterie.replication.shard.Environment;
+import coterie.ring.NodeId;
+
+/** Which protocol keeps the log, and how its state stands on a disk. */
+public interface LogKeeping {
+    /** That of every node outside the simulator. */
+    LogKeeping PAXOS =
+            new LogKeeping() {
+                @Override
+                public ReplicatedLog open(
+                        NodeId self,
+                        LogState found,
+                        StateMachine machine,
+                        Environment environment) {
+                    return PaxosLog.open(
+                            self, found, machine, environment.random(), environment.nanos());
+                }
+
+                @Override
+                public byte[] encode(LogState state) {
+                    return DurableStateCodec.encode(state);
+                }
+            };
+
+    /** A node's part, as it goes on from what its disk holds. */
+    ReplicatedLog open(NodeId self, LogState found, StateMachine machine, Environment environment);
+
+    byte[] encode(LogState state);
+}

@@ -1,0 +1,83 @@
+package coterie.replication.simulation;
+
+import coterie.consensus.LogState;
+import coterie.consensus.ReplicatedLog;
+import coterie.consensus.Snapshot;
+import coterie.consensus.StateMachine;
+import coterie.consensus.member.DurableState;
+import coterie.consensus.member.LogNode;
+import coterie.consensus.member.LogSettings;
+import coterie.consensus.member.MemberMessage;
+import coterie.consensus.paxos.PaxosMessage;
+import coterie.consensus.simulation.LogProtocol;
+import coterie.replication.cluster.LogKeeping;
+import coterie.replication.message.Consensus;
+import coterie.replication.message.Message;
+import coterie.replication.paxos.DurableStateCodec;
+import coterie.replication.paxos.PaxosLog;
+import coterie.replication.shard.Environment;
+import coterie.ring.NodeId;
+import coterie.storage.codec.MalformedException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.random.RandomGenerator;
+
+/**
+ * The protocol of a cluster's log. Paxos goes through its real codecs; Raft and ZAB have none, so
+ * the bytes of a state only say which one it is.
+ */
+final class SimulatedLogs implements LogKeeping {
+    private final LogProtocol protocol;
+    private final List<LogState> saved = new ArrayList<>();
+
+    SimulatedLogs(LogProtocol protocol) {
+        this.protocol = protocol;
+    }
+
+    @Override
+    public ReplicatedLog open(
+            NodeId self, LogState found, StateMachine machine, Environment environment) {
+        return protocol == LogProtocol.PAXOS
+                ? PAXOS.open(self, found, machine, environment)
+                : new LogNode(
+                        protocol,
+                        self,
+                        (DurableState) found,
+                        machine,
+                        LogSettings.DEFAULT,
+                        environment.random(),
+                        environment.nanos());
+    }
+
+    /** Where a machine keeps its part from now on, which begins with this snapshot. */
+    StateDisk disk(Snapshot known, RandomGenerator random) {
+        return new StateDisk(encode(PaxosLog.begin(known, random)));
+    }
+
+    @Override
+    public byte[] encode(LogState state) {
+        if (protocol == LogProtocol.PAXOS) {
+            return PAXOS.encode(state);
+        }
+        saved.add(state);
+        return ByteBuffer.allocate(Integer.BYTES).putInt(saved.size() - 1).array();
+    }
+
+    DurableState read(byte[] state) {
+        try {
+            return (DurableState)
+                    (protocol == LogProtocol.PAXOS
+                            ? DurableStateCodec.decode(state)
+                            : saved.get(ByteBuffer.wrap(state).getInt()));
+        } catch (MalformedException malformed) {
+            throw new IllegalStateException("a node saves what cannot be read", malformed);
+        }
+    }
+
+    static boolean hasCodec(Message message) {
+        return !(message instanceof Consensus said)
+                || said.message() instanceof PaxosMessage
+                || said.message() instanceof MemberMessage;
+    }
+}
