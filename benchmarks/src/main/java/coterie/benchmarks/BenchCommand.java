@@ -26,6 +26,7 @@ import coterie.benchmarks.prices.TableOptions;
 import coterie.benchmarks.repair.ExchangeCommand;
 import coterie.benchmarks.repair.UpkeepCommand;
 import coterie.benchmarks.report.ReportCommand;
+import coterie.benchmarks.simulation.ProtocolsCommand;
 import coterie.cli.Subcommand;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -56,6 +57,7 @@ import picocli.CommandLine.Spec;
             PartsCommand.class,
             OutsideCommand.class,
             PeersCommand.class,
+            ProtocolsCommand.class,
             GrowthCommand.class,
             ReportCommand.class
         },

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.Objects;
 
 /** A picture of figures. */
-public sealed interface Chart permits LineChart, BarChart {
+public sealed interface Chart permits LineChart, BarChart, SequenceChart {
 
     /** What is shown. */
     String title();

@@ -1,0 +1,147 @@
+package coterie.benchmarks.simulation;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import coterie.benchmarks.charts.SequenceChart;
+import coterie.cli.Subcommand;
+import coterie.config.FileProblem;
+import coterie.consensus.simulation.Script;
+import coterie.replication.transaction.CommitPlay;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code ./coterie protocol}. */
+@Command(
+        name = "protocol",
+        mixinStandardHelpOptions = true,
+        sortOptions = false,
+        description = {
+            "Runs one scenario of a protocol in the simulator, and prints it as a sequence chart.",
+            "Heartbeats, and what a node says to itself, are left out."
+        },
+        footer = "coterie protocol raft --scenario failed-leader")
+public final class ProtocolCommand implements Subcommand {
+    @Spec private @Nullable CommandSpec spec;
+
+    @Parameters(arity = "0..1", paramLabel = "NAME", description = "The protocol; see --list.")
+    private @Nullable String name;
+
+    @Option(
+            names = "--scenario",
+            paramLabel = "NAME",
+            description = "What happens. Default: the first in the list.")
+    private @Nullable String scenario;
+
+    @Option(
+            names = "--seed",
+            paramLabel = "NUMBER",
+            description =
+                    "Of time-outs, peers and losses, where there are any. "
+                            + "Default: one that shows what the scenario is about.")
+    private @Nullable Long seed;
+
+    @Option(
+            names = "--output",
+            paramLabel = "FILE",
+            description = "Also write it there, as FILE.svg or FILE.json; may be repeated.")
+    private List<Path> outputs = List.of();
+
+    @Option(names = "--list", description = "Name all protocols and their scenarios.")
+    private boolean lists;
+
+    /** Made by the command line. */
+    public ProtocolCommand() {}
+
+    @Override
+    public Integer call() {
+        CommandLine line = Objects.requireNonNull(spec).commandLine();
+        Map<String, Map<String, Script>> all = scripts();
+        if (lists) {
+            if (name != null) {
+                all = Map.of(name, pick(line, "protocol", name, all));
+            }
+            all.forEach((protocol, scenarios) ->
+                    line.getOut().println(protocol + ": " + String.join(", ", scenarios.keySet())));
+        } else {
+            Map<String, Script> scenarios = pick(line, "protocol", name, all);
+            Script script =
+                    scenario == null
+                            ? scenarios.values().iterator().next()
+                            : pick(line, "scenario", scenario, scenarios);
+            SequenceChart chart =
+                    new SequenceChart(script.run().apply(seed == null ? script.seed() : seed));
+            outputs.forEach(file -> write(line, chart, file));
+            line.getOut().print(chart.text());
+        }
+        line.getOut().flush();
+        return 0;
+    }
+
+    private static <T> T pick(
+            CommandLine line, String what, @Nullable String given, Map<String, T> known) {
+        T found = known.get(given);
+        if (found == null) {
+            throw new ParameterException(
+                    line,
+                    "the "
+                            + what
+                            + " is "
+                            + (given == null ? "missing" : "'" + given + "'")
+                            + ", but must be one of "
+                            + String.join(", ", known.keySet()));
+        }
+        return found;
+    }
+
+    private static void write(CommandLine line, SequenceChart chart, Path file) {
+        String lower = file.toString().toLowerCase(Locale.ROOT);
+        if (!lower.endsWith(".svg") && !lower.endsWith(".json")) {
+            throw new ParameterException(
+                    line, "--output is '" + file + "', but must end in .svg or .json");
+        }
+        try {
+            Files.writeString(
+                    file,
+                    lower.endsWith(".svg")
+                            ? chart.svg()
+                            : new ObjectMapper().valueToTree(chart.play()).toPrettyString() + "\n");
+        } catch (IOException e) {
+            throw new ParameterException(
+                    line, "cannot write " + file + ": " + FileProblem.reason(e), e);
+        }
+    }
+
+    /** By protocol and scenario. */
+    static Map<String, Map<String, Script>> scripts() {
+        List<Script> scripts = new ArrayList<>(Script.all());
+        for (CommitPlay.Protocol protocol : CommitPlay.Protocol.values()) {
+            for (CommitPlay.Trouble trouble : CommitPlay.Trouble.values()) {
+                scripts.add(
+                        new Script(
+                                protocol.toString(),
+                                trouble.toString(),
+                                1,
+                                _ -> CommitPlay.play(protocol, trouble)));
+            }
+        }
+        Map<String, Map<String, Script>> all = new LinkedHashMap<>();
+        scripts.forEach(script ->
+                all.computeIfAbsent(script.protocol(), _ -> new LinkedHashMap<>())
+                        .put(script.scenario(), script));
+        return all;
+    }
+}

@@ -1,0 +1,134 @@
+package coterie.benchmarks.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import coterie.cli.Main;
+import coterie.ring.golden.Golden;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import javax.xml.parsers.DocumentBuilderFactory;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ProtocolCommandTest {
+    private static final Path PAGE =
+            Path.of(
+                    Objects.requireNonNull(System.getProperty("coterie.root")),
+                    "docs/protocols.md");
+
+    @TempDir private Path folder;
+
+    private static String run(int status, String... words) {
+        StringWriter said = new StringWriter();
+        assertThat(
+                        Main.commands()
+                                .setOut(new PrintWriter(said, true))
+                                .setErr(new PrintWriter(said, true))
+                                .execute(words))
+                .as("%s", said)
+                .isEqualTo(status);
+        return said.toString();
+    }
+
+    @Test
+    void allThatIsListedIsDrawnAndWritten() throws Exception {
+        Path svg = folder.resolve("a.svg");
+        Path json = folder.resolve("a.json");
+        List<String> listed = run(0, "protocol", "--list").lines().toList();
+        assertThat(listed).hasSize(9);
+        for (String line : listed) {
+            List<String> names = List.of(line.split("[:,] ", -1));
+            for (String scenario : names.subList(1, names.size())) {
+                String text =
+                        run(
+                                0,
+                                "protocol",
+                                names.getFirst(),
+                                "--scenario=" + scenario,
+                                "--output=" + svg,
+                                "--output=" + json);
+
+                List<String> steps =
+                        new ObjectMapper()
+                                .readTree(json.toFile())
+                                .path("steps")
+                                .findValuesAsText("text");
+                assertThat(text).containsSubsequence(steps);
+                assertThat(
+                                DocumentBuilderFactory.newInstance()
+                                        .newDocumentBuilder()
+                                        .parse(svg.toFile())
+                                        .getDocumentElement()
+                                        .getTextContent())
+                        .containsSubsequence(steps);
+            }
+        }
+    }
+
+    @Test
+    void aChartHasArrowsBetweenLanes() throws IOException {
+        Golden.check(
+                ProtocolCommandTest.class,
+                "charts/basic-paxos.txt",
+                run(0, "protocol", "basic-paxos", "--scenario=failed-acceptor"));
+    }
+
+    @Test
+    void aSeedDecidesTheRun() {
+        assertThat(run(0, "protocol", "gossip", "--seed=2"))
+                .isEqualTo(run(0, "protocol", "gossip", "--seed=2"))
+                .isNotEqualTo(run(0, "protocol", "gossip"));
+    }
+
+    @Test
+    void wrongUsageNamesWhatThereIs() {
+        assertThat(run(2, "protocol")).contains("missing", "raft, zab");
+        assertThat(run(2, "protocol", "pbft")).contains("'pbft'", "raft, zab");
+        assertThat(run(2, "protocol", "zab", "--scenario=figure-8"))
+                .contains("'figure-8'", "failed-leader");
+        assertThat(run(2, "protocol", "zab", "--output=" + folder.resolve("a.png")))
+                .contains("a.png", ".svg or .json");
+        assertThat(run(2, "protocol", "zab", "--output=" + folder.resolve("no/a.svg")))
+                .contains("cannot write");
+        assertThat(run(2, "simulate", "--seeds=1", "--log=zab")).contains("--log needs --changes");
+    }
+
+    @Test
+    void theManualHasTheChartsThatTheCommandWrites() throws IOException {
+        List<MatchResult> charts =
+                Pattern.compile("!\\[(\\S+) (\\S+)]\\((.*)\\)")
+                        .matcher(Files.readString(PAGE))
+                        .results()
+                        .toList();
+        assertThat(charts)
+                .extracting(chart -> chart.group(1))
+                .containsExactlyElementsOf(ProtocolCommand.scripts().keySet());
+        for (MatchResult chart : charts) {
+            Path shown = PAGE.resolveSibling(chart.group(3));
+            Path made = Boolean.getBoolean(Golden.REWRITE) ? shown : folder.resolve("a.svg");
+            run(0, "protocol", chart.group(1), "--scenario=" + chart.group(2), "--output=" + made);
+
+            assertThat(shown)
+                    .as("-D%s=true writes it", Golden.REWRITE)
+                    .hasSameBinaryContentAs(made);
+        }
+    }
+
+    @Test
+    void theManualHasTheTablesThatTheCommandWrites() throws IOException {
+        Path copy = Files.writeString(folder.resolve("page.md"), "no marks");
+        assertThat(run(2, "bench", "protocols", "--into=" + copy)).contains("lacks the lines");
+        Files.writeString(copy, Files.readString(PAGE).replace("| raft | 3 |", "stale"));
+
+        assertThat(run(0, "bench", "protocols", "--into=" + copy)).contains("| raft | 3 |");
+        assertThat(Files.readString(copy)).isEqualTo(Files.readString(PAGE));
+    }
+}
