@@ -11,8 +11,10 @@ import coterie.storage.codec.Output;
 import coterie.storage.codec.OwedCodec;
 import java.nio.ByteBuffer;
 import java.util.Collections;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.LongSupplier;
 
 /**
  * What is committed in the side tables, summed up: the hints of each target, and all that is owed.
@@ -20,14 +22,18 @@ import java.util.TreeMap;
  *
  * @param hints the targets that have any
  * @param owed each with the number of the commit that noted it last
+ * @param heads where the oldest hint of a target stood last in the order. The next search begins
+ *     there, or each commit would pass all delivered hints that LMDB still holds
  */
-public record Ledger(SortedMap<NodeId, HintCount> hints, SortedMap<Owed, Long> owed) {
+public record Ledger(
+        SortedMap<NodeId, HintCount> hints, SortedMap<Owed, Long> owed, Map<NodeId, byte[]> heads) {
 
     /** Of empty tables. */
     public static final Ledger EMPTY =
             new Ledger(
                     Collections.unmodifiableSortedMap(new TreeMap<>()),
-                    Collections.unmodifiableSortedMap(new TreeMap<>()));
+                    Collections.unmodifiableSortedMap(new TreeMap<>()),
+                    Map.of());
 
     /** Sums up the tables, once, when the shard is opened: a walk over the order of hints. */
     public static Ledger load(Rows rows) {
@@ -56,7 +62,9 @@ public record Ledger(SortedMap<NodeId, HintCount> hints, SortedMap<Owed, Long> o
                     return true;
                 });
         return new Ledger(
-                Collections.unmodifiableSortedMap(hints), Collections.unmodifiableSortedMap(owed));
+                Collections.unmodifiableSortedMap(hints),
+                Collections.unmodifiableSortedMap(owed),
+                Map.of());
     }
 
     /**
@@ -87,9 +95,16 @@ public record Ledger(SortedMap<NodeId, HintCount> hints, SortedMap<Owed, Long> o
      */
     public Ledger after(Changes changes, Rows rows) {
         SortedMap<NodeId, HintCount> newHints = hints;
+        Map<NodeId, byte[]> newHeads = new TreeMap<>(heads);
         if (!changes.growth().isEmpty()) {
             SortedMap<NodeId, HintCount> counts = new TreeMap<>(hints);
-            changes.growth().forEach((target, growth) -> grow(counts, target, growth, rows));
+            changes.growth()
+                    .forEach((target, growth) ->
+                            grow(
+                                    counts,
+                                    target,
+                                    growth,
+                                    () -> oldestSince(target, newHeads, rows)));
             newHints = Collections.unmodifiableSortedMap(counts);
         }
         SortedMap<Owed, Long> newOwed = new TreeMap<>(owed);
@@ -103,7 +118,7 @@ public record Ledger(SortedMap<NodeId, HintCount> hints, SortedMap<Owed, Long> o
                         newOwed.put(decoded(key), ByteBuffer.wrap(value).getLong());
                     }
                 });
-        return new Ledger(newHints, Collections.unmodifiableSortedMap(newOwed));
+        return new Ledger(newHints, Collections.unmodifiableSortedMap(newOwed), newHeads);
     }
 
     private static Owed decoded(byte[] key) {
@@ -115,7 +130,10 @@ public record Ledger(SortedMap<NodeId, HintCount> hints, SortedMap<Owed, Long> o
     }
 
     private static void grow(
-            SortedMap<NodeId, HintCount> counts, NodeId target, Changes.Growth growth, Rows rows) {
+            SortedMap<NodeId, HintCount> counts,
+            NodeId target,
+            Changes.Growth growth,
+            LongSupplier oldestSince) {
         HintCount before = counts.get(target);
         HintCount was = before == null ? new HintCount(target, 0, 0, 0) : before;
         long number = was.hints() + growth.hints();
@@ -124,18 +142,24 @@ public record Ledger(SortedMap<NodeId, HintCount> hints, SortedMap<Owed, Long> o
             return;
         }
         boolean sameOldest = was.hints() > 0 && !growth.removed();
-        long oldest = sameOldest ? was.oldestSinceMillis() : oldestSince(target, rows);
+        long oldest = sameOldest ? was.oldestSinceMillis() : oldestSince.getAsLong();
         counts.put(target, new HintCount(target, number, was.bytes() + growth.bytes(), oldest));
     }
 
-    private static long oldestSince(NodeId target, Rows rows) {
+    /**
+     * A new hint has a higher number than all before it, so none comes to stand before the head.
+     */
+    private static long oldestSince(NodeId target, Map<NodeId, byte[]> heads, Rows rows) {
         Output from = new Output();
         KeyCodec.encodeTarget(from, target);
         long[] since = {0};
         rows.walk(
                 Table.HINT_ORDER,
-                from.toBytes(),
-                (_, value) -> {
+                heads.getOrDefault(target, from.toBytes()),
+                (key, value) -> {
+                    byte[] head = new byte[key.remaining()];
+                    key.get(key.position(), head);
+                    heads.put(target, head);
                     try {
                         since[0] = new Input(value).u64();
                     } catch (MalformedException e) {
