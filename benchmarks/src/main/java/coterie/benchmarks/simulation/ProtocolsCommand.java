@@ -86,15 +86,15 @@ public final class ProtocolsCommand implements Callable<Integer> {
                         String.format(
                                 Locale.ROOT,
                                 """
-                                        One decision of %d bytes, proposed at the leader; a message takes \
+                                One decision of %d bytes, proposed at the leader; a message takes \
                                 %d ms and a sync %d ms. Messages,
-                                        bytes and syncs are those of all nodes, heartbeats included. \
+                                bytes and syncs are those of all nodes, heartbeats included. \
                                 The last column is of %d deaths.
 
-                                        | log | voters | messages | bytes | syncs | \
+                                | log | voters | messages | bytes | syncs | \
                                 round trips, syncs in a row | ms | ms each, %d at once \
-                                        | ms without a leader: median, most |
-                                        | --- | --- | --- | --- | --- | --- | --- | --- | --- |
+                                | ms without a leader: median, most |
+                                | --- | --- | --- | --- | --- | --- | --- | --- | --- |
                                 """,
                                 LogCosts.COMMAND_BYTES,
                                 LogCosts.MESSAGE_MILLIS,
@@ -147,12 +147,12 @@ public final class ProtocolsCommand implements Callable<Integer> {
                         String.format(
                                 Locale.ROOT,
                                 """
-                                        Rounds, and messages for each node, until all know or the rumour has died; \
+                                Rounds, and messages for each node, until all know or the rumour has died; \
                                 in brackets those that
-                                        never hear. Means of %d runs.
+                                never hear. Means of %d runs.
 
-                                        | gossip | loss | 10 nodes | 100 nodes | 1,000 nodes |
-                                        | --- | --- | --- | --- | --- |
+                                | gossip | loss | 10 nodes | 100 nodes | 1,000 nodes |
+                                | --- | --- | --- | --- | --- |
                                 """,
                                 EPIDEMICS));
         for (Epidemic.Kind kind : Epidemic.Kind.values()) {
