@@ -4,6 +4,7 @@ import coterie.replication.message.RegisterRequest;
 import coterie.replication.message.RepairRequest;
 import coterie.replication.message.Reply;
 import coterie.replication.message.Reply.Reason;
+import coterie.replication.message.ReportRequest;
 import coterie.replication.message.Request;
 import coterie.replication.request.Coordinator;
 import coterie.replication.shard.Event;
@@ -68,6 +69,7 @@ final class Fence {
     private static boolean isOfAnyEpoch(Request<?> request) {
         return request instanceof RepairRequest
                 || request instanceof RegisterRequest
+                || request instanceof ReportRequest
                 || request instanceof Request.Probe;
     }
 
@@ -126,6 +128,7 @@ final class Fence {
             case Request.Read _,
                     Request.ListKeys _,
                     Request.Probe _,
+                    ReportRequest _,
                     RegisterRequest<?> _,
                     RepairRequest<?> _ ->
                     true;

@@ -10,6 +10,7 @@ import coterie.replication.api.ListRequest;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.RegisterOutcome;
+import coterie.replication.api.Reports;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.WriteOutcome;
@@ -367,6 +368,11 @@ public final class Node
     @Override
     public void tellOwnOldestHint() {
         repair.tellOwnOldestHint();
+    }
+
+    /** What the members say about themselves. */
+    public Reports reports() {
+        return shards.getFirst().reporting();
     }
 
     /** How this node keeps its replicas equal to others'. */

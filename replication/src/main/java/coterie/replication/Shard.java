@@ -6,6 +6,7 @@ import coterie.replication.hint.MissedHints;
 import coterie.replication.message.RegisterRequest;
 import coterie.replication.message.RepairRequest;
 import coterie.replication.message.Reply;
+import coterie.replication.message.ReportRequest;
 import coterie.replication.message.Request;
 import coterie.replication.message.TransferStatus;
 import coterie.replication.repair.AntiEntropy;
@@ -17,6 +18,7 @@ import coterie.replication.repair.TreeRebuild;
 import coterie.replication.replica.Completeness;
 import coterie.replication.replica.ForgottenEntries;
 import coterie.replication.replica.Replica;
+import coterie.replication.report.Reporting;
 import coterie.replication.request.Coordinator;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
@@ -49,6 +51,7 @@ public final class Shard {
     private final ExchangePartner partner;
     private final Scrub scrub;
     private final Transfers transfers;
+    private final Reporting reporting;
 
     /**
      * @param context what all its roles may know
@@ -72,6 +75,7 @@ public final class Shard {
         this.partner = new ExchangePartner(repair, antiEntropy, tombstones);
         this.scrub = new Scrub(context, completeness, partitions);
         this.transfers = new Transfers(repair, partitions);
+        this.reporting = new Reporting(context, parts.mailbox());
     }
 
     /** Begins what it does of its own accord. */
@@ -112,6 +116,7 @@ public final class Shard {
             case Request.ForwardWrite write -> partitioner.of(write.key());
             case Request.ListKeys list -> list.partition();
             case Request.Probe probe -> probe.partition();
+            case ReportRequest _ -> PartitionId.of(0);
             case RegisterRequest<?> register -> register.partition(partitioner);
             case RepairRequest<?> repair -> repair.partition();
         };
@@ -132,6 +137,7 @@ public final class Shard {
             case Request.ListKeys list -> replica.list(from, list);
             case Request.Probe probe ->
                     context.reply(from, new Reply.Present(probe.id(), context.epoch()));
+            case ReportRequest report -> reporting.serve(from, report);
             case RegisterRequest<?> register -> strong.serve(from, register);
             case RepairRequest<?> repair -> partner.serve(from, repair);
         }
@@ -189,6 +195,10 @@ public final class Shard {
 
     public TombstoneCollector tombstones() {
         return tombstones;
+    }
+
+    Reporting reporting() {
+        return reporting;
     }
 
     Scrub scrub() {

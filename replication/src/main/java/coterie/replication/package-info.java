@@ -8,7 +8,7 @@
  * this node's copies; {@code request} coordinates reads and writes; {@code hint}, {@code transfer}
  * and {@code repair} bring replicas what they miss; {@code cluster} agrees on members and settings.
  * {@code register} has the rules of strong keys, {@code strong} serves them, and {@code lock}
- * builds on them.
+ * builds on them. {@code report} carries what members say about themselves.
  *
  * <p>All of it is single-threaded, one instance of each role for each shard, and knows of the world
  * only what the {@link coterie.replication.shard.Environment} and the storage engine tell it.

@@ -27,6 +27,7 @@ public sealed interface Reply extends Message
                 Reply.Forwarded,
                 Reply.Keys,
                 Reply.Present,
+                Reply.Reported,
                 Reply.Refused,
                 RegisterReply,
                 RepairReply {
@@ -210,6 +211,22 @@ public sealed interface Reply extends Message
 
         @Override
         public void encode(Output out) {}
+    }
+
+    /** What a node says about itself. */
+    record Reported(long id, Epoch epoch, String text) implements Reply {
+
+        static final int KIND = 0x8B;
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.text(text);
+        }
     }
 
     /** The request was not served, and nothing was changed. */

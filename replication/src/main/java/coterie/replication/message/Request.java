@@ -31,6 +31,7 @@ public sealed interface Request<R extends Reply> extends Message
                 Request.ForwardWrite,
                 Request.ListKeys,
                 Request.Probe,
+                ReportRequest,
                 RegisterRequest,
                 RepairRequest {
 

@@ -5,6 +5,7 @@ import coterie.replication.message.Message;
 import coterie.replication.message.RegisterRequest;
 import coterie.replication.message.RepairRequest;
 import coterie.replication.message.Reply;
+import coterie.replication.message.ReportRequest;
 import coterie.replication.message.Request;
 import coterie.replication.register.Question;
 import coterie.ring.NodeId;
@@ -116,6 +117,7 @@ public final class Calls {
                     true;
             case Request.Deliver _,
                     Request.ForwardWrite _,
+                    ReportRequest _,
                     RegisterRequest.Propose _,
                     RegisterRequest.Fetch _,
                     RegisterRequest.Compare _,

@@ -71,6 +71,8 @@ class MessageCodecTest {
                     "Remember",
                     "Remembered",
                     "Replicate",
+                    "Reported",
+                    "ReportRequest",
                     "RingReport",
                     "Stored");
 

@@ -126,7 +126,10 @@ final class MessageExamples {
         int timeoutMillis = random.nextInt(Integer.MAX_VALUE);
         return switch (random.nextInt(9)) {
             case 5, 6 -> RepairExamples.request(id, epoch, random);
-            case 7 -> new Request.Probe(id, epoch, PartitionId.of(random.nextInt(4_096)));
+            case 7 ->
+                    random.nextBoolean()
+                            ? new Request.Probe(id, epoch, PartitionId.of(random.nextInt(4_096)))
+                            : new ReportRequest(id, epoch, "load");
             case 4 ->
                     new Request.Deliver(
                             id,
@@ -188,7 +191,10 @@ final class MessageExamples {
                     random.nextBoolean()
                             ? new Reply.Present(id, epoch)
                             : new Reply.Explained(id, epoch, List.of(STEP));
-            case 5 -> new Reply.Delivered(id, epoch, random.nextInt(Integer.MAX_VALUE));
+            case 5 ->
+                    random.nextBoolean()
+                            ? new Reply.Delivered(id, epoch, random.nextInt(Integer.MAX_VALUE))
+                            : new Reply.Reported(id, epoch, "{}");
             case 0 ->
                     new Reply.HeldReply(
                             id,

@@ -15,6 +15,7 @@ import coterie.replication.message.Remembered;
 import coterie.replication.message.RepairReply;
 import coterie.replication.message.RepairRequest;
 import coterie.replication.message.Reply;
+import coterie.replication.message.ReportRequest;
 import coterie.replication.message.Request;
 import coterie.replication.message.RingReport;
 import coterie.ring.NodeId;
@@ -79,6 +80,7 @@ final class Shorthand {
                             + write.terms().count();
             case Request.ListKeys list -> "ListKeys " + list.bucket() + " of " + list.partition();
             case Request.Probe _ -> "Probe";
+            case ReportRequest report -> "Report " + report.topic();
             case RegisterRequest.Ask ask ->
                     ask.question().getClass().getSimpleName() + " " + ask.key();
             case RegisterRequest.Compare compare -> "compare " + compare.ballots();
@@ -103,7 +105,8 @@ final class Shorthand {
                     "Delivered" + (delivered.pauseMillis() > 0 ? ", pause" : "");
             case Reply.Forwarded forwarded -> "Forwarded " + of(forwarded.outcome());
             case Reply.Keys keys -> "Keys, " + keys.keys().size() + " of them";
-            case Reply.Present _, Reply.Explained _ -> message.getClass().getSimpleName();
+            case Reply.Present _, Reply.Explained _, Reply.Reported _ ->
+                    message.getClass().getSimpleName();
             case Gossip gossip -> gossip.getClass().getSimpleName();
             case Consensus consensus -> consensus.message().getClass().getSimpleName();
             case RingReport report -> "RingReport of epoch " + report.epoch();
