@@ -118,13 +118,19 @@ final class Client {
                                 }));
     }
 
+    /** A few are large enough for reads to ask by digest. */
+    private int valueBytes() {
+        int draw = random.nextInt(50);
+        return draw == 1 ? 8_200 : draw % 10 == 0 ? 600 : 24;
+    }
+
     private void put(NodeProcess process, Key key, Turn turn) {
         Ask ask = ask();
         CausalContext seen = random.nextInt(4) == 0 ? null : context(key);
         Value value =
                 random.nextInt(cluster.scenario().isPatient() ? 2 : 7) == 0
                         ? Tombstone.TOMBSTONE
-                        : Values.named(name + "-" + written++, random.nextInt(10) == 0 ? 600 : 24);
+                        : Values.named(name + "-" + written++, valueBytes());
         long timeout = timeoutNanos();
         Judge.Writing writing = judge.writing(process, key, ask, seen, value, timeout, name);
         PutRequest request =

@@ -25,6 +25,8 @@ final class Drain {
      */
     static final int PIECE_ROWS = 128;
 
+    private static final int PAGE_BYTES = 4 << 10;
+
     /**
      * How many times as fast as the writer's new records the pieces go at least, so that it never
      * has to wait.
@@ -36,6 +38,7 @@ final class Drain {
     private final Layers layers;
     private final Room room;
     private final Host host;
+    private final int pieceRows;
     private @Nullable Generation generation;
     private Host.@Nullable Commit running;
     private volatile long commits;
@@ -44,7 +47,17 @@ final class Drain {
     private boolean stuck;
     private long stuckSince;
 
-    Drain(Tables tables, CommitLog log, Layers layers, Room room, Host host, long commits) {
+    Drain(
+            Tables tables,
+            CommitLog log,
+            Layers layers,
+            Room room,
+            Host host,
+            long commits,
+            long overlayBytes) {
+        // A piece writes no more pages than the overlay holds bytes for, so small shards drain in
+        // pieces, too.
+        this.pieceRows = Math.clamp(overlayBytes / PAGE_BYTES, 1, PIECE_ROWS);
         this.commits = commits;
         this.tables = tables;
         this.log = log;
@@ -76,7 +89,7 @@ final class Drain {
             int end =
                     Math.min(
                             rows.size(),
-                            Math.max(stored + PIECE_ROWS, (int) (wanted * rows.size())));
+                            Math.max(stored + pieceRows, (int) (wanted * rows.size())));
             boolean isLast = end == rows.size();
             List<Overlay.Row> piece = rows.subList(stored, end);
             isPartial = stored > 0 || !isLast;

@@ -96,7 +96,9 @@ public final class Engine implements StorageEngine {
         log.begin(dots.run());
         layers = new Layers(settings.durability() == Durability.ASYNC);
         room = new Room(tables, disk.space(), settings.map().maxBytes(), host);
-        drain = new Drain(tables, log, layers, room, host, opened.commits());
+        drain =
+                new Drain(
+                        tables, log, layers, room, host, opened.commits(), settings.overlayBytes());
         groups = new GroupCommit(tables, log, layers, drain, dots, trees, host);
         applier = new Applier(tables, dots, partitioner, settings, host);
         queue = new UpdateQueue(settings.queue(), host::wakeWriterSoon);

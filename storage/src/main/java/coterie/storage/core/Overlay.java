@@ -345,7 +345,13 @@ final class Overlay {
         return rows;
     }
 
-    private static void store(SortedTables.Transaction transaction, Entry entry) {
+    private void store(SortedTables.Transaction transaction, Entry entry) {
+        // A damaged log must not leave a tombstone without the row by which it is collected.
+        Changes.Row listed =
+                changes == null ? null : changes.get(Table.TOMBSTONES, entry.recordKey());
+        if (listed != null) {
+            Tables.put(transaction, Table.TOMBSTONES, entry.recordKey(), listed.value());
+        }
         byte[] listingKey = entry.listingKey();
         Image image = entry.image();
         if (listingKey != null) {

@@ -22,7 +22,7 @@ final class Tables {
 
     private static final byte[] STATE_KEY = "state".getBytes(StandardCharsets.US_ASCII);
 
-    private static final byte[] UNFINISHED_KEY = "unfinished".getBytes(StandardCharsets.US_ASCII);
+    static final byte[] UNFINISHED_KEY = "unfinished".getBytes(StandardCharsets.US_ASCII);
 
     private final SortedTables sorted;
     private final System.Logger log;

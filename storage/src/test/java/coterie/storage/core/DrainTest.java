@@ -14,6 +14,7 @@ import coterie.storage.log.CommitLog;
 import coterie.storage.log.Segment;
 import coterie.storage.table.Table;
 import coterie.storage.version.Content;
+import coterie.storage.version.Tombstone;
 import java.io.IOException;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -76,6 +77,16 @@ class DrainTest {
     }
 
     @Test
+    void theSimulatedDiskDamagesNoRowThatAStartWouldStoreAgain() {
+        drainUpTo(1);
+
+        shard.disk().corrupt(Table.RECORDS, shard.disk().table(Table.RECORDS).firstKey());
+        shard.crash();
+
+        assertThat(stored()).isEqualTo(KEYS);
+    }
+
+    @Test
     void noRecordIsCountedTwiceMeanwhile() {
         drainUpTo(2);
 
@@ -121,6 +132,24 @@ class DrainTest {
                         .recover();
 
         assertThat(found.startedEmpty()).isTrue();
+    }
+
+    @Test
+    void aTombstoneReachesTheTablesTogetherWithItsRowForTheCollector() {
+        for (int i = 0; i < KEYS; i++) {
+            shard.engine()
+                    .update(
+                            EngineProbe.key("k" + i),
+                            new CoordinatedWrite(
+                                    null, Tombstone.TOMBSTONE, 0, 3, EngineProbe.LIMITS),
+                            _ -> durable++);
+        }
+        shard.runUntil(() -> durable == KEYS);
+        shard.drain();
+
+        shard.runUntil(() -> stored() == Drain.PIECE_ROWS);
+
+        assertThat(shard.disk().table(Table.TOMBSTONES)).hasSize(Drain.PIECE_ROWS);
     }
 
     @Test

@@ -189,7 +189,9 @@ public final class SimulatedDisk {
     }
 
     private boolean isReadFromTable(Table table, byte[] key) {
-        return Arrays.equals(durable(table).get(key), table(table).get(key))
+        // Between the pieces of a drain the log still holds what the tables have taken.
+        return !table(Table.SHARD).containsKey(Tables.UNFINISHED_KEY)
+                && Arrays.equals(durable(table).get(key), table(table).get(key))
                 && !(table == Table.CELLS && rewritten.contains(key));
     }
 
