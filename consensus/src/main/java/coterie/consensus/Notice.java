@@ -10,10 +10,10 @@ public sealed interface Notice
      * @param effective whether it had an effect: it has none a second time, too late, or on voters
      *     that are no longer in force
      */
-    record Learned(Slot slot, Entry entry, boolean effective) implements Notice {}
+    record Learned(LogSlot slot, Entry entry, boolean effective) implements Notice {}
 
     /** The state machine was given a whole state. */
-    record Installed(Generation generation, Slot slot) implements Notice {}
+    record Installed(Generation generation, LogSlot slot) implements Notice {}
 
     /**
      * This node leads, and it knows all that was chosen before {@code sinceNanos}: a majority of
@@ -23,5 +23,5 @@ public sealed interface Notice
      * @param next the first slot that this node has not learned
      * @param sinceNanos by this node's own clock
      */
-    record LeadershipConfirmed(long term, Slot next, long sinceNanos) implements Notice {}
+    record LeadershipConfirmed(long term, LogSlot next, long sinceNanos) implements Notice {}
 }

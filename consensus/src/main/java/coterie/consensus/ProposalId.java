@@ -14,7 +14,7 @@ import java.util.Comparator;
  * @param number random
  * @param bornAfter the last slot that its proposer knew then
  */
-public record ProposalId(NodeId proposer, long number, Slot bornAfter)
+public record ProposalId(NodeId proposer, long number, LogSlot bornAfter)
         implements Comparable<ProposalId> {
 
     /** An entry that is chosen more slots after its birth has no effect. */
@@ -26,7 +26,7 @@ public record ProposalId(NodeId proposer, long number, Slot bornAfter)
                     .thenComparing(ProposalId::bornAfter);
 
     /** The last slot at which it counts. */
-    public Slot last() {
+    public LogSlot last() {
         return bornAfter.plus(WINDOW_SLOTS);
     }
 

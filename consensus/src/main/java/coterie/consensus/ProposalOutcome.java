@@ -7,7 +7,7 @@ public sealed interface ProposalOutcome extends Notice {
     ProposalId id();
 
     /** It was chosen, and every member applies it at this slot. */
-    record Decided(ProposalId id, Slot slot) implements ProposalOutcome {}
+    record Decided(ProposalId id, LogSlot slot) implements ProposalOutcome {}
 
     /** It surely has no effect, now or later. */
     record Ineffective(ProposalId id) implements ProposalOutcome {}

@@ -60,7 +60,7 @@ public interface ReplicatedLog {
     Snapshot snapshot();
 
     /** The first slot that it has not learned. */
-    Slot next();
+    LogSlot next();
 
     /** Those who vote in that slot. */
     Voters voters();

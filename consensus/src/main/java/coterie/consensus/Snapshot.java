@@ -13,11 +13,11 @@ import java.util.List;
  * @param state that of the {@link StateMachine}
  */
 public record Snapshot(
-        Generation generation, Slot slot, Voters voters, List<Chosen> recent, Bytes state) {
+        Generation generation, LogSlot slot, Voters voters, List<Chosen> recent, Bytes state) {
 
     /** What a node has that knows of no log yet. */
     public static final Snapshot NOTHING =
-            new Snapshot(Generation.NONE, Slot.ZERO, Voters.NOBODY, List.of(), Bytes.EMPTY);
+            new Snapshot(Generation.NONE, LogSlot.ZERO, Voters.NOBODY, List.of(), Bytes.EMPTY);
 
     /** Copies. */
     public Snapshot {
@@ -26,7 +26,7 @@ public record Snapshot(
 
     /** What every founder begins with. It must be the same for all of them. */
     public static Snapshot founding(Voters founders, Bytes state) {
-        return new Snapshot(Generation.FIRST, Slot.ZERO, founders, List.of(), state);
+        return new Snapshot(Generation.FIRST, LogSlot.ZERO, founders, List.of(), state);
     }
 
     /** The same as the beginning of another generation. */
@@ -39,5 +39,5 @@ public record Snapshot(
      *
      * @param effective whether it had an effect
      */
-    public record Chosen(ProposalId id, Slot slot, boolean effective) {}
+    public record Chosen(ProposalId id, LogSlot slot, boolean effective) {}
 }

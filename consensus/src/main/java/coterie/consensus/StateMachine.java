@@ -16,7 +16,7 @@ public interface StateMachine {
      * command: nothing else may have a say, not even a clock. A command that makes no sense is
      * ignored by all alike.
      */
-    void apply(Slot slot, Bytes command);
+    void apply(LogSlot slot, Bytes command);
 
     /** All of the state. Equal states make equal bytes. */
     Bytes snapshot();

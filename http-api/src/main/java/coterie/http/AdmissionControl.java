@@ -24,7 +24,10 @@ final class AdmissionControl {
      * @param begin takes the nanoseconds that it has
      */
     void enter(
-            Exchange exchange, long timeoutNanos, @Nullable BodyReader body, LongConsumer begin) {
+            HttpExchange exchange,
+            long timeoutNanos,
+            @Nullable BodyReader body,
+            LongConsumer begin) {
         shedders.computeIfAbsent(exchange.context().nettyEventLoop(), LoadShedder::of)
                 .enter(
                         timeoutNanos,
@@ -36,7 +39,7 @@ final class AdmissionControl {
                         });
     }
 
-    private static void begin(Exchange exchange, @Nullable BodyReader body, Runnable begin) {
+    private static void begin(HttpExchange exchange, @Nullable BodyReader body, Runnable begin) {
         if (exchange.isOver()) {
             BodyReader.releaseIfAny(body);
             exchange.abandon();

@@ -70,7 +70,7 @@ final class Authentication {
     }
 
     /** Tells who asks, at once or later on the request's loop, or refuses the request. */
-    void identify(Exchange exchange, Consumer<Credential> known) {
+    void identify(HttpExchange exchange, Consumer<Credential> known) {
         Map<String, Credential> all = cluster.agreed().credentials();
         if (all.isEmpty() && rootTokens.isEmpty()) {
             known.accept(EVERYBODY);
@@ -114,7 +114,7 @@ final class Authentication {
     }
 
     private void check(
-            Exchange exchange, Credential named, String token, Consumer<Credential> known) {
+            HttpExchange exchange, Credential named, String token, Consumer<Credential> known) {
         String address = exchange.client().address();
         exchange.request().pause();
         hashing.executeBlocking(() -> judge(address, named, token), false)
@@ -150,7 +150,7 @@ final class Authentication {
         return verdict;
     }
 
-    private void refuse(Exchange exchange) {
+    private void refuse(HttpExchange exchange) {
         refusals.increment();
         int count =
                 failures.asMap()

@@ -33,11 +33,11 @@ final class BackupRoutes {
                 .register(registry);
     }
 
-    void horizon(Exchange exchange) {
+    void horizon(HttpExchange exchange) {
         exchange.json(200, source.horizon());
     }
 
-    void buckets(Exchange exchange) {
+    void buckets(HttpExchange exchange) {
         inTurn(
                 exchange,
                 () -> {
@@ -46,14 +46,14 @@ final class BackupRoutes {
                 });
     }
 
-    void backup(Exchange exchange) {
+    void backup(HttpExchange exchange) {
         HttpServerResponse response = exchange.request().response();
         inTurn(
                 exchange,
                 () -> {
                     source.backUp(mustEnd ->
                             new BufferedOutputStream(
-                                    new Body(exchange, mustEnd), Exchange.PIECE_BYTES));
+                                    new Body(exchange, mustEnd), HttpExchange.PIECE_BYTES));
                     lastSeconds.set(Instant.now().getEpochSecond());
                     return () -> {
                         var _ = response.end();
@@ -62,7 +62,7 @@ final class BackupRoutes {
                 });
     }
 
-    private void inTurn(Exchange exchange, Callable<Runnable> work) {
+    private void inTurn(HttpExchange exchange, Callable<Runnable> work) {
         if (!turn.tryAcquire()) {
             throw new RequestRefused(
                     Problem.of(ProblemCode.CONFLICT, "a backup of this node is under way"));
@@ -83,7 +83,7 @@ final class BackupRoutes {
                 });
     }
 
-    private static void failed(Exchange exchange, Exception e) {
+    private static void failed(HttpExchange exchange, Exception e) {
         if (e instanceof IOException
                 && (exchange.isOver() || !exchange.request().response().headWritten())) {
             exchange.problem(Problem.notReady(String.valueOf(e.getMessage())));
@@ -97,10 +97,10 @@ final class BackupRoutes {
 
         private static final long LOOK_MILLIS = 100;
 
-        private final Exchange exchange;
+        private final HttpExchange exchange;
         private final BooleanSupplier mustEnd;
 
-        Body(Exchange exchange, BooleanSupplier mustEnd) {
+        Body(HttpExchange exchange, BooleanSupplier mustEnd) {
             this.exchange = exchange;
             this.mustEnd = mustEnd;
         }

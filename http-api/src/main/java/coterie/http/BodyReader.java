@@ -26,7 +26,7 @@ final class BodyReader {
 
     private static final byte[] EMPTY = {};
 
-    private final Exchange exchange;
+    private final HttpExchange exchange;
     private final int limitBytes;
     private final Consumer<byte[]> whole;
 
@@ -38,7 +38,7 @@ final class BodyReader {
     /**
      * @param whole takes the body. Its bytes count against the budget until {@link #release}
      */
-    BodyReader(Exchange exchange, int limitBytes, Consumer<byte[]> whole) {
+    BodyReader(HttpExchange exchange, int limitBytes, Consumer<byte[]> whole) {
         this.exchange = exchange;
         this.limitBytes = limitBytes;
         this.whole = whole;
@@ -49,7 +49,7 @@ final class BodyReader {
      *
      * @param whole takes it, and may throw {@link RequestRefused}
      */
-    static void read(Exchange exchange, int limitBytes, Consumer<byte[]> whole) {
+    static void read(HttpExchange exchange, int limitBytes, Consumer<byte[]> whole) {
         hold(
                 exchange,
                 limitBytes,
@@ -64,7 +64,7 @@ final class BodyReader {
      *
      * @param whole takes it with its reader; where it throws, the body is released
      */
-    static void hold(Exchange exchange, int limitBytes, BiConsumer<byte[], BodyReader> whole) {
+    static void hold(HttpExchange exchange, int limitBytes, BiConsumer<byte[], BodyReader> whole) {
         // The consumer needs the reader itself, to give the body's bytes back to the budget.
         BodyReader[] reader = new BodyReader[1];
         reader[0] =

@@ -35,7 +35,7 @@ final class BucketRoutes {
     }
 
     /** What is agreed on, as far as this node knows. */
-    void get(Exchange exchange, RequestTarget target) {
+    void get(HttpExchange exchange, RequestTarget target) {
         target.parameters(Set.of());
         BucketProperties properties = cluster.agreed().bucket(bucket(target));
         List<String> earlier =
@@ -72,7 +72,7 @@ final class BucketRoutes {
     }
 
     /** Has other properties agreed on. */
-    void put(Exchange exchange, RequestTarget target) {
+    void put(HttpExchange exchange, RequestTarget target) {
         boolean forgets = forgets(target);
         String bucket = bucket(target);
         long timeoutNanos = RequestHeaders.timeoutNanos(exchange.headers());
@@ -104,7 +104,7 @@ final class BucketRoutes {
         return given != null && cluster.agreed().strong().areAgreed();
     }
 
-    private void set(Exchange exchange, Command.SetBucket command, long timeoutNanos) {
+    private void set(HttpExchange exchange, Command.SetBucket command, long timeoutNanos) {
         proposals.propose(
                 exchange,
                 command,

@@ -59,7 +59,7 @@ final class ClusterRoutes {
     }
 
     /** The members, and how this node sees them. */
-    void cluster(Exchange exchange) {
+    void cluster(HttpExchange exchange) {
         Ring ring = cluster.ring();
         Map<String, @Nullable Object> document = new LinkedHashMap<>();
         ClusterId own = cluster.agreed().id();
@@ -109,7 +109,7 @@ final class ClusterRoutes {
     }
 
     /** Every partition's primaries under the default N. */
-    void ring(Exchange exchange) {
+    void ring(HttpExchange exchange) {
         Topology topology = cluster.topology();
         Ring ring = topology.reads();
         int n = Math.min(BucketProperties.DEFAULT.n(), claimants(cluster));
@@ -133,7 +133,7 @@ final class ClusterRoutes {
     }
 
     /** Who holds a key. */
-    void preferenceList(Exchange exchange, RequestTarget target) {
+    void preferenceList(HttpExchange exchange, RequestTarget target) {
         Map<String, byte[]> parameters = target.parameters(Set.of("bucket", "key", "n"));
         String bucketText = new String(required(parameters, "bucket"), StandardCharsets.UTF_8);
         String bucket = KeyPath.bucket(bucketText, 0, bucketText.length());

@@ -22,7 +22,7 @@ final class ContentReader {
      * @param whole takes it, with its body, which is to be released once the value is dealt with
      * @throws RequestRefused where its headers say that it is not stored as it comes
      */
-    void read(Exchange exchange, BiConsumer<Content, BodyReader> whole) {
+    void read(HttpExchange exchange, BiConsumer<Content, BodyReader> whole) {
         String contentType = contentType(exchange);
         BodyReader.hold(
                 exchange,
@@ -30,7 +30,7 @@ final class ContentReader {
                 (body, reader) -> whole.accept(new Content(contentType, body), reader));
     }
 
-    private static String contentType(Exchange exchange) {
+    private static String contentType(HttpExchange exchange) {
         String encoding = exchange.headers().get(HttpHeaders.CONTENT_ENCODING);
         if (encoding != null && !encoding.equalsIgnoreCase("identity")) {
             throw RequestRefused.badRequest(

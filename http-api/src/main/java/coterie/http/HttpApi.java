@@ -211,7 +211,7 @@ public final class HttpApi {
                             Problem.badRequest(
                                     "this is not a well-formed HTTP request: " + reason(cause));
                 };
-        Exchange exchange = new Exchange(request, ApiOperation.OTHER, audience);
+        HttpExchange exchange = new HttpExchange(request, ApiOperation.OTHER, audience);
         exchange.framing().announceEnd();
         // What is still on its way is read and dropped meanwhile; a close at once would reset the
         // connection.

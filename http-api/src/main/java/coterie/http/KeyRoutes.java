@@ -44,7 +44,7 @@ final class KeyRoutes {
         this.contents = contents;
     }
 
-    void get(Exchange exchange, RequestTarget target) {
+    void get(HttpExchange exchange, RequestTarget target) {
         Key key = KeyPath.key(target.path());
         RequestHeaders asked = headers(exchange, key, RequestKind.READ);
         ContextTokens.Seen seen = seen(key, asked);
@@ -92,7 +92,7 @@ final class KeyRoutes {
                 Problem.notFound("there is no member '" + name + "' in this cluster"));
     }
 
-    private void answer(Exchange exchange, Key key, RequestHeaders asked, ReadOutcome outcome) {
+    private void answer(HttpExchange exchange, Key key, RequestHeaders asked, ReadOutcome outcome) {
         if (exchange.isOver()) {
             exchange.abandon();
             return;
@@ -103,7 +103,7 @@ final class KeyRoutes {
         }
     }
 
-    void put(Exchange exchange, RequestTarget target) {
+    void put(HttpExchange exchange, RequestTarget target) {
         Key key = KeyPath.key(target.path());
         target.parameters(Set.of());
         RequestHeaders asked = headers(exchange, key, RequestKind.WRITE);
@@ -113,7 +113,7 @@ final class KeyRoutes {
                 exchange, (content, body) -> write(exchange, key, content, seen, asked, body));
     }
 
-    void delete(Exchange exchange, RequestTarget target) {
+    void delete(HttpExchange exchange, RequestTarget target) {
         Key key = KeyPath.key(target.path());
         target.parameters(Set.of());
         RequestHeaders asked = headers(exchange, key, RequestKind.WRITE);
@@ -122,7 +122,7 @@ final class KeyRoutes {
     }
 
     private void write(
-            Exchange exchange,
+            HttpExchange exchange,
             Key key,
             Value value,
             ContextTokens.@Nullable Seen seen,
@@ -150,7 +150,8 @@ final class KeyRoutes {
                                 }));
     }
 
-    private void answer(Exchange exchange, Key key, RequestHeaders asked, WriteOutcome outcome) {
+    private void answer(
+            HttpExchange exchange, Key key, RequestHeaders asked, WriteOutcome outcome) {
         if (exchange.isOver()) {
             exchange.abandon();
             return;
@@ -183,7 +184,7 @@ final class KeyRoutes {
         return Failures.ofSession(failure, Count.Word.QUORUM.of(n), isWrite);
     }
 
-    private RequestHeaders headers(Exchange exchange, Key key, RequestKind kind) {
+    private RequestHeaders headers(HttpExchange exchange, Key key, RequestKind kind) {
         RequestHeaders asked =
                 RequestHeaders.read(
                         exchange.headers(),
@@ -211,7 +212,7 @@ final class KeyRoutes {
         }
     }
 
-    private static void refuseConditions(Exchange exchange) {
+    private static void refuseConditions(HttpExchange exchange) {
         boolean matches = exchange.headers().contains(HttpHeaders.IF_MATCH);
         if (matches || exchange.headers().contains(HttpHeaders.IF_NONE_MATCH)) {
             String name = matches ? "If-Match" : "If-None-Match";

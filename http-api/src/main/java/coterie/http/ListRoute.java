@@ -32,7 +32,7 @@ final class ListRoute {
         this.cluster = cluster;
     }
 
-    void list(Exchange exchange, RequestTarget target) {
+    void list(HttpExchange exchange, RequestTarget target) {
         String bucket = KeyPath.bucket(target.path());
         RequestHeaders asked =
                 RequestHeaders.read(
@@ -50,7 +50,7 @@ final class ListRoute {
      * @param keys tells which there are
      */
     void list(
-            Exchange exchange,
+            HttpExchange exchange,
             RequestTarget target,
             String bucket,
             @Nullable Count r,
@@ -105,7 +105,7 @@ final class ListRoute {
         return limit;
     }
 
-    private static void answer(Exchange exchange, ListOutcome outcome) {
+    private static void answer(HttpExchange exchange, ListOutcome outcome) {
         switch (outcome) {
             case ListOutcome.Listed listed -> {
                 Map<String, Object> document = new LinkedHashMap<>();

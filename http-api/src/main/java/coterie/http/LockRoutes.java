@@ -34,7 +34,7 @@ final class LockRoutes {
         this.gate = gate;
     }
 
-    void take(Exchange exchange, RequestTarget target) {
+    void take(HttpExchange exchange, RequestTarget target) {
         LockName name = name(exchange, target);
         target.parameters(Set.of());
         BodyReader.read(
@@ -46,7 +46,7 @@ final class LockRoutes {
                 });
     }
 
-    void renew(Exchange exchange, RequestTarget target) {
+    void renew(HttpExchange exchange, RequestTarget target) {
         LockName name = name(exchange, target);
         target.parameters(Set.of());
         BodyReader.read(
@@ -59,14 +59,14 @@ final class LockRoutes {
                                 MAX_NANOS));
     }
 
-    void release(Exchange exchange, RequestTarget target) {
+    void release(HttpExchange exchange, RequestTarget target) {
         LockName name = name(exchange, target);
         byte[] token = target.parameters(Set.of("token")).getOrDefault("token", new byte[0]);
         String text = new String(token, StandardCharsets.UTF_8);
         ask(exchange, new LockRequest.Release(name, LockBody.token(text)), MAX_NANOS);
     }
 
-    private static LockName name(Exchange exchange, RequestTarget target) {
+    private static LockName name(HttpExchange exchange, RequestTarget target) {
         StrongHeaders.refuseOthers(exchange.headers());
         String path = target.path();
         byte[] name = PercentText.decodeTarget(path, PREFIX.length(), path.length(), "the lock");
@@ -77,7 +77,7 @@ final class LockRoutes {
         }
     }
 
-    private void ask(Exchange exchange, LockRequest request, long mostNanos) {
+    private void ask(HttpExchange exchange, LockRequest request, long mostNanos) {
         long timeoutNanos = Math.min(RequestHeaders.timeoutNanos(exchange.headers()), mostNanos);
         AtomicBoolean hasGone = new AtomicBoolean();
         exchange.request().response().closeHandler(_ -> hasGone.set(true));
@@ -94,7 +94,7 @@ final class LockRoutes {
                                         exchange.onLoop(() -> answer(exchange, request, outcome))));
     }
 
-    private void answer(Exchange exchange, LockRequest request, LockOutcome outcome) {
+    private void answer(HttpExchange exchange, LockRequest request, LockOutcome outcome) {
         if (exchange.isOver()) {
             giveBack(request, outcome);
             exchange.abandon();

@@ -52,7 +52,7 @@ final class MemberRoutes {
     /** How a request is to be taken, whatever it asks for. */
     private record Manner(boolean force, boolean dryRun, long timeoutNanos) {
 
-        static Manner of(Exchange exchange, RequestTarget target, Set<String> known) {
+        static Manner of(HttpExchange exchange, RequestTarget target, Set<String> known) {
             Map<String, byte[]> parameters = target.parameters(known);
             return new Manner(
                     flag(parameters, "force"),
@@ -84,7 +84,7 @@ final class MemberRoutes {
     }
 
     /** Lets a member hand over its partitions and go. */
-    void leave(Exchange exchange, RequestTarget target) {
+    void leave(HttpExchange exchange, RequestTarget target) {
         change(
                 exchange,
                 target,
@@ -95,7 +95,7 @@ final class MemberRoutes {
     }
 
     /** Gives up a member that is dead. */
-    void remove(Exchange exchange, RequestTarget target) {
+    void remove(HttpExchange exchange, RequestTarget target) {
         change(
                 exchange,
                 target,
@@ -107,11 +107,11 @@ final class MemberRoutes {
     }
 
     /** Has a standby take a member's place. */
-    void replace(Exchange exchange, RequestTarget target) {
+    void replace(HttpExchange exchange, RequestTarget target) {
         change(exchange, target, (id, body, force) -> replacement(id, Json.object(body), force));
     }
 
-    private void change(Exchange exchange, RequestTarget target, Wish wish) {
+    private void change(HttpExchange exchange, RequestTarget target, Wish wish) {
         NodeId id = member(target.path(), target.path().lastIndexOf('/'));
         Manner manner = Manner.of(exchange, target, Set.of("force", "dryRun"));
         BodyReader.read(
@@ -124,7 +124,7 @@ final class MemberRoutes {
     }
 
     /** Gives a member another weight or zone. What is not named stays as the members agreed. */
-    void patch(Exchange exchange, RequestTarget target) {
+    void patch(HttpExchange exchange, RequestTarget target) {
         NodeId id = member(target.path(), target.path().length());
         Manner manner = Manner.of(exchange, target, Set.of("dryRun"));
         BodyReader.read(
@@ -147,7 +147,7 @@ final class MemberRoutes {
     }
 
     /** Undoes the change under way. */
-    void cancel(Exchange exchange, RequestTarget target) {
+    void cancel(HttpExchange exchange, RequestTarget target) {
         Manner manner = Manner.of(exchange, target, Set.of("dryRun"));
         BodyReader.read(
                 exchange,
@@ -165,7 +165,7 @@ final class MemberRoutes {
     }
 
     /** Lets strong keys that have lost too many replicas go on from what is left. */
-    void acceptLoss(Exchange exchange, RequestTarget target) {
+    void acceptLoss(HttpExchange exchange, RequestTarget target) {
         byte[] given = target.parameters(Set.of("epoch")).getOrDefault("epoch", new byte[0]);
         String epoch = new String(given, StandardCharsets.UTF_8);
         if (!epoch.matches("[1-9][0-9]{0,17}")) {
@@ -204,7 +204,7 @@ final class MemberRoutes {
      * @param change what the command comes to, by what is agreed on after it
      */
     private void begin(
-            Exchange exchange,
+            HttpExchange exchange,
             Command command,
             Function<AgreedState, RingChange> change,
             Manner manner) {
@@ -224,7 +224,7 @@ final class MemberRoutes {
     }
 
     private void carryOut(
-            Exchange exchange, Command command, Manner manner, AgreedState before, Plan plan) {
+            HttpExchange exchange, Command command, Manner manner, AgreedState before, Plan plan) {
         if (manner.dryRun()) {
             // The claim of a large ring takes longer than an event loop may be held up.
             exchange.context()
@@ -243,7 +243,7 @@ final class MemberRoutes {
                 after -> plan.make(after, document -> exchange.json(202, document)));
     }
 
-    private static void tried(Exchange exchange, Applied applied, Plan plan) {
+    private static void tried(HttpExchange exchange, Applied applied, Plan plan) {
         Verdict.Rejected rejected = applied.rejected();
         if (rejected != null) {
             exchange.problem(Proposals.problem(rejected));

@@ -98,7 +98,7 @@ final class NodeRoutes {
     }
 
     /** The node in numbers. */
-    void node(Exchange exchange) {
+    void node(HttpExchange exchange) {
         status.storage(shards -> repair.refresh(exchange, () -> exchange.json(200, node(shards))));
     }
 
@@ -138,11 +138,11 @@ final class NodeRoutes {
         return (long) shards.stream().mapToDouble(value).sum();
     }
 
-    void live(Exchange exchange) {
+    void live(HttpExchange exchange) {
         exchange.json(200, Map.of("status", "live"));
     }
 
-    void ready(Exchange exchange) {
+    void ready(HttpExchange exchange) {
         String reason = gate.closedBecause();
         if (reason == null) {
             exchange.json(200, Map.of("status", "ready"));
@@ -152,14 +152,14 @@ final class NodeRoutes {
     }
 
     /** In Prometheus' text format; written on a worker, since it takes a few milliseconds. */
-    void metrics(Exchange exchange) {
+    void metrics(HttpExchange exchange) {
         status.storage(shards -> {
             latest = shards;
             repair.refresh(exchange, () -> scrape(exchange));
         });
     }
 
-    private void scrape(Exchange exchange) {
+    private void scrape(HttpExchange exchange) {
         exchange.afterBlocking(
                 () -> text().getBytes(StandardCharsets.UTF_8),
                 text -> exchange.end(200, METRICS_TYPE, text));

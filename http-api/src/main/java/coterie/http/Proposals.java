@@ -33,7 +33,7 @@ final class Proposals {
      * @param agreed answers where it was granted; called on the exchange's loop
      */
     void propose(
-            Exchange exchange,
+            HttpExchange exchange,
             Command command,
             long timeoutNanos,
             String subject,
@@ -50,7 +50,7 @@ final class Proposals {
      * to know that it has no such member.
      */
     void proposeOnceUpgraded(
-            Exchange exchange,
+            HttpExchange exchange,
             Command command,
             long timeoutNanos,
             String subject,
@@ -76,7 +76,10 @@ final class Proposals {
     }
 
     private void answer(
-            Exchange exchange, Decision decision, String subject, Consumer<AgreedState> agreed) {
+            HttpExchange exchange,
+            Decision decision,
+            String subject,
+            Consumer<AgreedState> agreed) {
         if (exchange.isOver()) {
             exchange.abandon();
             return;

@@ -36,7 +36,7 @@ final class ReadAnswer {
 
     private ReadAnswer() {}
 
-    static void write(Exchange exchange, Key key, ReadOutcome.Read read) {
+    static void write(HttpExchange exchange, Key key, ReadOutcome.Read read) {
         Siblings siblings = read.siblings();
         exchange.header(HttpHeaders.VARY, SELECTORS);
         evidence(exchange, read.evidence());
@@ -78,7 +78,7 @@ final class ReadAnswer {
      * Conditions hold back an answer that would be 200; others pass, siblings' 300 among them (RFC
      * 9110, §13.2.1).
      */
-    private static boolean conditionAnswered(Exchange exchange, String tag) {
+    private static boolean conditionAnswered(HttpExchange exchange, String tag) {
         Problem failed = failedCondition(exchange, tag);
         if (failed != null) {
             exchange.problem(failed);
@@ -92,7 +92,7 @@ final class ReadAnswer {
     }
 
     /** What is wrong where {@code If-Match} does not list the tag, or null. */
-    static @Nullable Problem failedCondition(Exchange exchange, String tag) {
+    static @Nullable Problem failedCondition(HttpExchange exchange, String tag) {
         String ifMatch = listed(exchange, HttpHeaders.IF_MATCH);
         return ifMatch == null || EntityTag.listed(ifMatch, tag, false)
                 ? null
@@ -102,12 +102,12 @@ final class ReadAnswer {
     }
 
     /** Whether {@code If-None-Match} says that the client has what the tag names. */
-    static boolean isKnown(Exchange exchange, String tag) {
+    static boolean isKnown(HttpExchange exchange, String tag) {
         return EntityTag.listed(listed(exchange, HttpHeaders.IF_NONE_MATCH), tag, true);
     }
 
     /** A list may come in several lines, which mean the same as one (RFC 9110, §5.3). */
-    static @Nullable String listed(Exchange exchange, CharSequence header) {
+    static @Nullable String listed(HttpExchange exchange, CharSequence header) {
         String first = exchange.headers().get(header);
         if (first == null) {
             return null;
@@ -117,7 +117,7 @@ final class ReadAnswer {
     }
 
     /** Says in the headers on what the answer rests. */
-    static void evidence(Exchange exchange, Evidence evidence) {
+    static void evidence(HttpExchange exchange, Evidence evidence) {
         List<Target> replicas = evidence.replicas();
         exchange.header(REPLICAS, joined(replicas))
                 .header(QUORUM_MET, replicas.size() + "/" + evidence.required())

@@ -10,7 +10,7 @@ import io.vertx.core.http.HttpServerResponse;
  */
 record Reception(BrowserGuard browsers, Authentication authentication) {
 
-    void receive(Exchange exchange, Routes.Endpoint endpoint) {
+    void receive(HttpExchange exchange, Routes.Endpoint endpoint) {
         HttpServerResponse response = exchange.request().response();
         if (!exchange.framing().isMultiplexed()
                 && !exchange.isOver()
@@ -43,7 +43,7 @@ record Reception(BrowserGuard browsers, Authentication authentication) {
     }
 
     /** A client that sends ahead and reads nothing would pile its answers up here. */
-    private void awaitReader(Exchange exchange, Routes.Endpoint endpoint) {
+    private void awaitReader(HttpExchange exchange, Routes.Endpoint endpoint) {
         HttpServerResponse response = exchange.request().response();
         exchange.request().pause();
         response.closeHandler(_ -> exchange.abandon());
@@ -56,7 +56,7 @@ record Reception(BrowserGuard browsers, Authentication authentication) {
         }
     }
 
-    private static void authorize(Exchange exchange, RequestTarget target) {
+    private static void authorize(HttpExchange exchange, RequestTarget target) {
         if (exchange.report().caller().may(Grant.Role.ADMIN, Grant.ALL)) {
             return;
         }
@@ -72,7 +72,7 @@ record Reception(BrowserGuard browsers, Authentication authentication) {
     /**
      * @throws RequestRefused unless the caller has the role on the bucket
      */
-    static void require(Exchange exchange, Grant.Role role, String bucket) {
+    static void require(HttpExchange exchange, Grant.Role role, String bucket) {
         Credential caller = exchange.report().caller();
         if (!caller.may(role, bucket)) {
             String detail =

@@ -47,7 +47,7 @@ final class RepairRoutes {
     }
 
     /** The hints held here per target, and what no hint covers. */
-    void hints(Exchange exchange) {
+    void hints(HttpExchange exchange) {
         Map<String, Object> document = new LinkedHashMap<>();
         document.put("targets", targets());
         document.put("unverified", unverified());
@@ -100,7 +100,7 @@ final class RepairRoutes {
     }
 
     /** How the last round stands. */
-    void antiEntropy(Exchange exchange) {
+    void antiEntropy(HttpExchange exchange) {
         exchange.json(200, round());
     }
 
@@ -117,13 +117,13 @@ final class RepairRoutes {
     }
 
     /** Begins a round, also where none begin by themselves. */
-    void startRound(Exchange exchange) {
+    void startRound(HttpExchange exchange) {
         status.startRound(
                 round -> exchange.onLoop(() -> exchange.json(202, Map.of("round", round))));
     }
 
     /** Asks the shards how their comparisons stand, for what the exchange shows next. */
-    void refresh(Exchange exchange, Runnable next) {
+    void refresh(HttpExchange exchange, Runnable next) {
         status.comparisons(comparisons ->
                 exchange.onLoop(() -> {
                     latest = comparisons;

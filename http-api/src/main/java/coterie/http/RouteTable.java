@@ -174,7 +174,7 @@ final class RouteTable {
         byte[] openApi = openApi();
         routes.at(
                 "/openapi.json",
-                reads(OTHER, bare(exchange -> exchange.end(200, Exchange.JSON_TYPE, openApi))));
+                reads(OTHER, bare(exchange -> exchange.end(200, HttpExchange.JSON_TYPE, openApi))));
         routes.at("/", Routes.Served.later(GET, HEAD));
     }
 
@@ -194,7 +194,7 @@ final class RouteTable {
     }
 
     /** An endpoint that knows no query parameters. */
-    private static Routes.Endpoint bare(Consumer<Exchange> endpoint) {
+    private static Routes.Endpoint bare(Consumer<HttpExchange> endpoint) {
         return (exchange, target) -> {
             target.parameters(Set.of());
             endpoint.accept(exchange);

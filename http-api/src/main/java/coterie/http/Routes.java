@@ -34,7 +34,7 @@ final class Routes {
     /** Answers a request, or throws {@link RequestRefused}. */
     @FunctionalInterface
     interface Endpoint {
-        void serve(Exchange exchange, RequestTarget target);
+        void serve(HttpExchange exchange, RequestTarget target);
     }
 
     /** Some methods of a path, and what answers them. */
@@ -72,16 +72,16 @@ final class Routes {
         router.errorHandler(
                 500,
                 routing ->
-                        new Exchange(routing.request(), ApiOperation.OTHER, audience)
+                        new HttpExchange(routing.request(), ApiOperation.OTHER, audience)
                                 .failed(routing.failure()));
     }
 
-    private static void nothing(Exchange exchange, RequestTarget target) {
+    private static void nothing(HttpExchange exchange, RequestTarget target) {
         exchange.problem(Problem.notFound("there is no path '" + target.path() + "' here"));
     }
 
     /** What the router refuses before it looks for a route: RFC 9112, §3.2, asks for a Host. */
-    private static void unroutable(Exchange exchange, RequestTarget target) {
+    private static void unroutable(HttpExchange exchange, RequestTarget target) {
         if (target.path().isEmpty()) {
             nothing(exchange, target);
             return;
@@ -130,7 +130,7 @@ final class Routes {
 
     private Handler<RoutingContext> handler(ApiOperation operation, Endpoint endpoint) {
         return routing -> {
-            Exchange exchange = new Exchange(routing.request(), operation, audience);
+            HttpExchange exchange = new HttpExchange(routing.request(), operation, audience);
             exchange.attempt(() -> reception.receive(exchange, endpoint));
         };
     }

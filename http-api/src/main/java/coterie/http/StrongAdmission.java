@@ -20,7 +20,7 @@ record StrongAdmission(AdmissionControl admission, GivenTokens tokens) {
      * @param failed hears why the lock could not be read
      */
     void enter(
-            Exchange exchange,
+            HttpExchange exchange,
             long timeoutNanos,
             @Nullable BodyReader body,
             @Nullable Fence fence,

@@ -38,7 +38,7 @@ final class StrongRoutes {
         this.contents = contents;
     }
 
-    void get(Exchange exchange, RequestTarget target) {
+    void get(HttpExchange exchange, RequestTarget target) {
         Key key = key(exchange, target);
         // The value's type is left out, so that the answer is the same where there is no value.
         if (Accepted.objectDocument(ReadAnswer.listed(exchange, HttpHeaders.ACCEPT), "")) {
@@ -59,7 +59,7 @@ final class StrongRoutes {
                 null);
     }
 
-    void put(Exchange exchange, RequestTarget target) {
+    void put(HttpExchange exchange, RequestTarget target) {
         Key key = key(exchange, target);
         Condition condition = StrongHeaders.condition(exchange.headers());
         String id = StrongHeaders.requestId(exchange.headers());
@@ -77,7 +77,7 @@ final class StrongRoutes {
                 });
     }
 
-    void delete(Exchange exchange, RequestTarget target) {
+    void delete(HttpExchange exchange, RequestTarget target) {
         Key key = key(exchange, target);
         Condition condition = StrongHeaders.condition(exchange.headers());
         String id = StrongHeaders.requestId(exchange.headers());
@@ -90,7 +90,7 @@ final class StrongRoutes {
                 null);
     }
 
-    void list(Exchange exchange, RequestTarget target) {
+    void list(HttpExchange exchange, RequestTarget target) {
         String bucket = KeyPath.bucket(target.path());
         StrongHeaders.refuseOthers(exchange.headers());
         StrongHeaders.refuseFence(exchange.headers());
@@ -98,18 +98,18 @@ final class StrongRoutes {
         list.list(exchange, target, bucket, null, timeoutNanos, keys::listStrong);
     }
 
-    private static @Nullable Trace trace(Exchange exchange, Key key) {
+    private static @Nullable Trace trace(HttpExchange exchange, Key key) {
         return exchange.report().trace(key, null, true);
     }
 
-    private static Key key(Exchange exchange, RequestTarget target) {
+    private static Key key(HttpExchange exchange, RequestTarget target) {
         Key key = KeyPath.key(target.path());
         target.parameters(Set.of());
         StrongHeaders.refuseOthers(exchange.headers());
         return key;
     }
 
-    private void ask(Exchange exchange, StrongRequest request, @Nullable BodyReader body) {
+    private void ask(HttpExchange exchange, StrongRequest request, @Nullable BodyReader body) {
         Consumer<StrongOutcome> ended =
                 outcome -> {
                     BodyReader.releaseIfAny(body);
@@ -124,7 +124,7 @@ final class StrongRoutes {
                 left -> keys.strong(request.within(left), ended));
     }
 
-    private void answer(Exchange exchange, StrongRequest request, StrongOutcome outcome) {
+    private void answer(HttpExchange exchange, StrongRequest request, StrongOutcome outcome) {
         if (exchange.isOver()) {
             exchange.abandon();
             return;
@@ -160,7 +160,7 @@ final class StrongRoutes {
         }
     }
 
-    private static void value(Exchange exchange, Version version, Content content) {
+    private static void value(HttpExchange exchange, Version version, Content content) {
         String tag = StrongHeaders.tag(version);
         exchange.tag(tag);
         Problem failed = ReadAnswer.failedCondition(exchange, tag);

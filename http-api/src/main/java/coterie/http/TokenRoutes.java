@@ -17,7 +17,7 @@ record TokenRoutes(ClusterView cluster, Proposals proposals) {
     private static final int MAX_BODY_BYTES = 4_096;
     private static final String SUBJECT = "who may do what";
 
-    void list(Exchange exchange) {
+    void list(HttpExchange exchange) {
         exchange.json(
                 200,
                 Map.of(
@@ -36,7 +36,7 @@ record TokenRoutes(ClusterView cluster, Proposals proposals) {
         return document;
     }
 
-    void create(Exchange exchange, RequestTarget target) {
+    void create(HttpExchange exchange, RequestTarget target) {
         String name = name(target);
         BodyReader.read(
                 exchange,
@@ -79,13 +79,13 @@ record TokenRoutes(ClusterView cluster, Proposals proposals) {
         }
     }
 
-    private void add(Exchange exchange, Credential credential, Map<String, String> secret) {
+    private void add(HttpExchange exchange, Credential credential, Map<String, String> secret) {
         Map<String, Object> answer = document(credential);
         answer.putAll(secret);
         propose(exchange, new Command.AddCredential(credential), () -> exchange.json(200, answer));
     }
 
-    void revoke(Exchange exchange, RequestTarget target) {
+    void revoke(HttpExchange exchange, RequestTarget target) {
         propose(exchange, new Command.RevokeCredential(name(target)), () -> exchange.end(204));
     }
 
@@ -104,7 +104,7 @@ record TokenRoutes(ClusterView cluster, Proposals proposals) {
         return name;
     }
 
-    private void propose(Exchange exchange, Command command, Runnable agreed) {
+    private void propose(HttpExchange exchange, Command command, Runnable agreed) {
         proposals.proposeOnceUpgraded(
                 exchange,
                 command,

@@ -23,7 +23,7 @@ record TransactionRoutes(
 
     private static final String PREFIX = "/v1/transactions/";
 
-    void transact(Exchange exchange, RequestTarget target) {
+    void transact(HttpExchange exchange, RequestTarget target) {
         String id = id(target.path());
         long timeoutNanos = timeoutNanos(exchange, target);
         Fence fence = StrongHeaders.fence(exchange.headers());
@@ -70,13 +70,14 @@ record TransactionRoutes(
         return id;
     }
 
-    private static long timeoutNanos(Exchange exchange, RequestTarget target) {
+    private static long timeoutNanos(HttpExchange exchange, RequestTarget target) {
         target.parameters(Set.of());
         StrongHeaders.refuseThoseOfOneKey(exchange.headers());
         return RequestHeaders.timeoutNanos(exchange.headers());
     }
 
-    private void answer(Exchange exchange, TransactionRequest request, TransactionOutcome outcome) {
+    private void answer(
+            HttpExchange exchange, TransactionRequest request, TransactionOutcome outcome) {
         if (exchange.isOver()) {
             exchange.abandon();
             return;
@@ -120,7 +121,7 @@ record TransactionRoutes(
         return "ifAbsent is true";
     }
 
-    void snapshot(Exchange exchange, RequestTarget target) {
+    void snapshot(HttpExchange exchange, RequestTarget target) {
         long timeoutNanos = timeoutNanos(exchange, target);
         StrongHeaders.refuseFence(exchange.headers());
         BodyReader.read(
@@ -142,7 +143,7 @@ record TransactionRoutes(
                 });
     }
 
-    private static void answer(Exchange exchange, List<Key> named, SnapshotOutcome outcome) {
+    private static void answer(HttpExchange exchange, List<Key> named, SnapshotOutcome outcome) {
         if (exchange.isOver()) {
             exchange.abandon();
             return;

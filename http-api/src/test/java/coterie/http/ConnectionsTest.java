@@ -64,7 +64,7 @@ class ConnectionsTest {
     /** A connection is silent where no write ends, so a long answer must not be a single one. */
     @Test
     void aLongAnswerLeavesInPieces() {
-        byte[] value = new byte[3 * Exchange.PIECE_BYTES + 1];
+        byte[] value = new byte[3 * HttpExchange.PIECE_BYTES + 1];
         for (int i = 0; i < value.length; i++) {
             value[i] = (byte) ((i * 31) >>> 8);
         }
@@ -79,6 +79,6 @@ class ConnectionsTest {
                         TimeUnit.SECONDS.toNanos(5)),
                 _ -> {});
         assertThat(api.request("GET", "/v1/kv/b/k").body()).isEqualTo(value);
-        assertThat(api.longestWrite.get()).isEqualTo(Exchange.PIECE_BYTES);
+        assertThat(api.longestWrite.get()).isEqualTo(HttpExchange.PIECE_BYTES);
     }
 }

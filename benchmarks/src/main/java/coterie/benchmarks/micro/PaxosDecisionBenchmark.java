@@ -4,11 +4,11 @@ import coterie.consensus.Bytes;
 import coterie.consensus.Effects;
 import coterie.consensus.Entry;
 import coterie.consensus.LogMessage;
+import coterie.consensus.LogSlot;
 import coterie.consensus.LogState;
 import coterie.consensus.Notice;
 import coterie.consensus.ProposalOutcome;
 import coterie.consensus.ReplicatedLog;
-import coterie.consensus.Slot;
 import coterie.consensus.Snapshot;
 import coterie.consensus.StateMachine;
 import coterie.consensus.Voters;
@@ -127,7 +127,7 @@ public class PaxosDecisionBenchmark {
     /** A state that is nothing. */
     private record Ignoring(List<NodeId> nodes) implements StateMachine {
         @Override
-        public void apply(Slot slot, Bytes command) {}
+        public void apply(LogSlot slot, Bytes command) {}
 
         @Override
         public Bytes snapshot() {

@@ -1,6 +1,6 @@
 package coterie.consensus.history;
 
-import coterie.consensus.Slot;
+import coterie.consensus.LogSlot;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
 import java.util.ArrayList;
@@ -19,8 +19,8 @@ public record History(Mark base, Mark committed, Mark last, List<Item> items) {
         Mark start =
                 new Mark(
                         Stamp.ZERO,
-                        Slot.ZERO,
-                        known.slot().equals(Slot.ZERO) ? known.voters() : Voters.NOBODY,
+                        LogSlot.ZERO,
+                        known.slot().equals(LogSlot.ZERO) ? known.voters() : Voters.NOBODY,
                         null);
         return of(start, start, List.of());
     }

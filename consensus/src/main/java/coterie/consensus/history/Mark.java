@@ -1,7 +1,7 @@
 package coterie.consensus.history;
 
 import coterie.consensus.Entry;
-import coterie.consensus.Slot;
+import coterie.consensus.LogSlot;
 import coterie.consensus.Voters;
 import org.jspecify.annotations.Nullable;
 
@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param slot the last one that its items fill
  * @param change of voters that is under way, or null
  */
-public record Mark(Stamp stamp, Slot slot, Voters voters, Entry.@Nullable ChangeVoters change) {
+public record Mark(Stamp stamp, LogSlot slot, Voters voters, Entry.@Nullable ChangeVoters change) {
     public Mark after(Item item) {
         Voters next = item.voters();
         return new Mark(

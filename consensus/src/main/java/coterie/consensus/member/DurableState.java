@@ -1,8 +1,8 @@
 package coterie.consensus.member;
 
 import coterie.consensus.Entry;
+import coterie.consensus.LogSlot;
 import coterie.consensus.LogState;
-import coterie.consensus.Slot;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
 import coterie.ring.NodeId;
@@ -29,7 +29,7 @@ public record DurableState(
         SortedMap<NodeId, Long> notes,
         Votes votes,
         Snapshot snapshot,
-        SortedMap<Slot, Entry> entries)
+        SortedMap<LogSlot, Entry> entries)
         implements LogState {
 
     /**
@@ -62,8 +62,8 @@ public record DurableState(
     }
 
     /** The first slot that has not been learned. */
-    public Slot next() {
-        Slot covered = snapshot.slot();
+    public LogSlot next() {
+        LogSlot covered = snapshot.slot();
         return entries.isEmpty() || entries.lastKey().isBefore(covered)
                 ? covered.next()
                 : entries.lastKey().next();
@@ -75,12 +75,12 @@ public record DurableState(
             case Persist.Began(DurableState state) -> state;
             case Persist.Voted(Votes cast) ->
                     new DurableState(incarnation, enrolled, notes, cast, snapshot, entries);
-            case Persist.Chosen(Slot slot, Entry entry) -> {
-                SortedMap<Slot, Entry> longer = new TreeMap<>(entries);
+            case Persist.Chosen(LogSlot slot, Entry entry) -> {
+                SortedMap<LogSlot, Entry> longer = new TreeMap<>(entries);
                 longer.put(slot, entry);
                 yield holding(snapshot, longer);
             }
-            case Persist.Snapshotted(Snapshot newer, Slot keptFrom) ->
+            case Persist.Snapshotted(Snapshot newer, LogSlot keptFrom) ->
                     holding(newer, entries.tailMap(keptFrom));
             case Persist.Noted(NodeId founder, long met) -> {
                 SortedMap<NodeId, Long> more = new TreeMap<>(notes);
@@ -91,7 +91,7 @@ public record DurableState(
         };
     }
 
-    private DurableState holding(Snapshot newSnapshot, SortedMap<Slot, Entry> newEntries) {
+    private DurableState holding(Snapshot newSnapshot, SortedMap<LogSlot, Entry> newEntries) {
         DurableState changed =
                 new DurableState(incarnation, enrolled, notes, votes, newSnapshot, newEntries);
         return changed.with(new Persist.Voted(votes.from(changed.next())));

@@ -2,8 +2,8 @@ package coterie.consensus.member;
 
 import coterie.consensus.Entry;
 import coterie.consensus.Generation;
+import coterie.consensus.LogSlot;
 import coterie.consensus.Notice;
-import coterie.consensus.Slot;
 import coterie.consensus.Snapshot;
 import coterie.consensus.StateMachine;
 import coterie.consensus.member.MemberMessage.CatchUp;
@@ -68,7 +68,7 @@ public final class Learner {
     }
 
     private void replay(DurableState state) {
-        Slot covered = state.snapshot().slot();
+        LogSlot covered = state.snapshot().slot();
         log.install(state.snapshot());
         log.keep(state.entries().headMap(covered.next()));
         if (!generation.equals(Generation.NONE)) {
@@ -95,7 +95,7 @@ public final class Learner {
         }
         if (log.size() >= 2L * settings.keptEntries()) {
             Snapshot snapshot = log.snapshot(learned.slot(), machine.snapshot());
-            Slot keptFrom = learned.slot().plus(1L - settings.keptEntries());
+            LogSlot keptFrom = learned.slot().plus(1L - settings.keptEntries());
             log.truncate(snapshot, keptFrom);
             turn.persist(new Persist.Snapshotted(snapshot, keptFrom));
             turn.mark(LogEvent.LOG_TRUNCATED);
@@ -124,7 +124,7 @@ public final class Learner {
     }
 
     /** The one who got it chosen says so. */
-    public void chosen(NodeId proposer, Slot slot, Entry entry, Turn turn) {
+    public void chosen(NodeId proposer, LogSlot slot, Entry entry, Turn turn) {
         if (log.next().isBefore(slot)) {
             catchUp(proposer, turn);
         } else if (slot.isBefore(log.next())) {
@@ -138,7 +138,7 @@ public final class Learner {
     }
 
     /** This was chosen in that slot, which may have been learned from another member already. */
-    public void learnAt(Slot slot, Entry entry, Turn turn) {
+    public void learnAt(LogSlot slot, Entry entry, Turn turn) {
         if (slot.isBefore(log.next())) {
             mustAgree(slot, entry);
         } else if (slot.equals(log.next())) {
@@ -154,7 +154,7 @@ public final class Learner {
     /**
      * @throws IllegalStateException where another entry was learned: two were chosen in one slot
      */
-    private void mustAgree(Slot slot, Entry entry) {
+    private void mustAgree(LogSlot slot, Entry entry) {
         Entry known = log.at(slot);
         if (known != null && !known.equals(entry)) {
             throw new IllegalStateException(
@@ -181,7 +181,7 @@ public final class Learner {
     }
 
     /** Answers one who is behind, or may be. */
-    public void teach(NodeId peer, Slot from, @Nullable NodeId leader, Turn turn) {
+    public void teach(NodeId peer, LogSlot from, @Nullable NodeId leader, Turn turn) {
         if (log.next().isBefore(from)) {
             catchUp(peer, turn);
         }
@@ -206,8 +206,8 @@ public final class Learner {
             boolean isVoter = log.voters().contains(peer);
             leadership.hinted(message.leader(), peer, isVoter, turn.nowNanos());
         }
-        Slot before = log.next();
-        Slot slot = message.slot();
+        LogSlot before = log.next();
+        LogSlot slot = message.slot();
         for (Entry entry : message.entries()) {
             learnAt(slot, entry, turn);
             slot = slot.next();

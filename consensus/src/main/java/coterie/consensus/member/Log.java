@@ -2,9 +2,9 @@ package coterie.consensus.member;
 
 import coterie.consensus.Bytes;
 import coterie.consensus.Entry;
+import coterie.consensus.LogSlot;
 import coterie.consensus.Notice;
 import coterie.consensus.ProposalId;
-import coterie.consensus.Slot;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
 import java.util.ArrayDeque;
@@ -21,19 +21,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Log {
 
-    private final SortedMap<Slot, Entry> entries = new TreeMap<>();
+    private final SortedMap<LogSlot, Entry> entries = new TreeMap<>();
     private final SortedMap<ProposalId, Snapshot.Chosen> recent = new TreeMap<>();
     private final Deque<Snapshot.Chosen> recentInOrder = new ArrayDeque<>();
     private Snapshot snapshot = Snapshot.NOTHING;
-    private Slot next = Slot.FIRST;
+    private LogSlot next = LogSlot.FIRST;
     private Voters voters = Voters.NOBODY;
-    private Slot votersSince = Slot.FIRST;
+    private LogSlot votersSince = LogSlot.FIRST;
 
     /** One that knows of nothing. */
     public Log() {}
 
     /** The first slot that has not been learned. */
-    public Slot next() {
+    public LogSlot next() {
         return next;
     }
 
@@ -43,7 +43,7 @@ public final class Log {
     }
 
     /** The first slot of which it is known that they vote in it, and in all between. */
-    public Slot votersSince() {
+    public LogSlot votersSince() {
         return votersSince;
     }
 
@@ -54,7 +54,7 @@ public final class Log {
 
     /** What was chosen in the next slot. */
     public Notice.Learned append(Entry entry) {
-        Slot slot = next;
+        LogSlot slot = next;
         boolean effective = isEffective(entry);
         entries.put(slot, entry);
         next = slot.next();
@@ -102,17 +102,17 @@ public final class Log {
     }
 
     /** Entries from before the snapshot, kept for members that are a little behind. */
-    public void keep(SortedMap<Slot, Entry> earlier) {
+    public void keep(SortedMap<LogSlot, Entry> earlier) {
         entries.putAll(earlier);
     }
 
     /** All that it says, in place of its entries, given what the commands have come to. */
-    public Snapshot snapshot(Slot slot, Bytes state) {
+    public Snapshot snapshot(LogSlot slot, Bytes state) {
         return new Snapshot(snapshot.generation(), slot, voters, List.copyOf(recentInOrder), state);
     }
 
     /** Puts a newer snapshot in the last one's place, and drops the entries before a slot. */
-    public void truncate(Snapshot newer, Slot keptFrom) {
+    public void truncate(Snapshot newer, LogSlot keptFrom) {
         snapshot = newer;
         entries.headMap(keptFrom).clear();
     }
@@ -123,7 +123,7 @@ public final class Log {
     }
 
     /** What was chosen in that slot, unless it has been truncated or not been learned. */
-    public @Nullable Entry at(Slot slot) {
+    public @Nullable Entry at(LogSlot slot) {
         return entries.get(slot);
     }
 
@@ -138,7 +138,7 @@ public final class Log {
     }
 
     /** Entries from that slot on, at least one if there is one. */
-    public List<Entry> batch(Slot from, int maxBytes) {
+    public List<Entry> batch(LogSlot from, int maxBytes) {
         List<Entry> batch = new ArrayList<>();
         long bytes = 0;
         for (Entry entry : entries.tailMap(from).values()) {

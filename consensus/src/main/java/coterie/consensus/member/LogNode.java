@@ -4,10 +4,10 @@ import coterie.consensus.Effects;
 import coterie.consensus.Entry;
 import coterie.consensus.Generation;
 import coterie.consensus.LogMessage;
+import coterie.consensus.LogSlot;
 import coterie.consensus.Notice;
 import coterie.consensus.ProposalId;
 import coterie.consensus.ReplicatedLog;
-import coterie.consensus.Slot;
 import coterie.consensus.Snapshot;
 import coterie.consensus.StateMachine;
 import coterie.consensus.Voters;
@@ -203,7 +203,7 @@ public final class LogNode implements ReplicatedLog {
     }
 
     @Override
-    public Slot next() {
+    public LogSlot next() {
         return participant.log().next();
     }
 

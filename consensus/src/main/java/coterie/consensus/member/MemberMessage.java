@@ -3,7 +3,7 @@ package coterie.consensus.member;
 import coterie.consensus.Entry;
 import coterie.consensus.Generation;
 import coterie.consensus.LogMessage;
-import coterie.consensus.Slot;
+import coterie.consensus.LogSlot;
 import coterie.consensus.Snapshot;
 import coterie.ring.NodeId;
 import java.util.List;
@@ -25,7 +25,8 @@ public sealed interface MemberMessage extends LogMessage {
      * @param slot the first that the sender has not learned
      * @param incarnation that of the sender's acceptor, for whoever makes voters of members
      */
-    record CatchUp(Generation generation, Slot slot, long incarnation) implements MemberMessage {}
+    record CatchUp(Generation generation, LogSlot slot, long incarnation)
+            implements MemberMessage {}
 
     /**
      * These were, a bounded number of bytes of them.
@@ -37,9 +38,9 @@ public sealed interface MemberMessage extends LogMessage {
      */
     record Entries(
             Generation generation,
-            Slot slot,
+            LogSlot slot,
             List<Entry> entries,
-            Slot next,
+            LogSlot next,
             @Nullable NodeId leader)
             implements MemberMessage {
         /** Copies. */

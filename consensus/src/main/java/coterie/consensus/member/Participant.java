@@ -3,8 +3,8 @@ package coterie.consensus.member;
 import coterie.consensus.Entry;
 import coterie.consensus.Generation;
 import coterie.consensus.LogMessage;
+import coterie.consensus.LogSlot;
 import coterie.consensus.ProposalId;
-import coterie.consensus.Slot;
 import coterie.consensus.StateMachine;
 import coterie.consensus.Voters;
 import coterie.consensus.member.MemberMessage.CatchUp;
@@ -177,8 +177,8 @@ final class Participant {
             case Entries entries -> learner.entries(from, entries, turn);
             case Install install -> learner.install(from, install, turn);
             case Enrol enrol -> {
-                if (Slot.FIRST.isBefore(log.next())) {
-                    learner.teach(from, Slot.FIRST, leader(turn.nowNanos()), turn);
+                if (LogSlot.FIRST.isBefore(log.next())) {
+                    learner.teach(from, LogSlot.FIRST, leader(turn.nowNanos()), turn);
                 } else {
                     enrolment.asked(from, enrol, turn);
                 }

@@ -1,8 +1,8 @@
 package coterie.consensus.member;
 
 import coterie.consensus.Entry;
+import coterie.consensus.LogSlot;
 import coterie.consensus.LogState;
-import coterie.consensus.Slot;
 import coterie.consensus.Snapshot;
 import coterie.ring.NodeId;
 
@@ -16,14 +16,14 @@ public sealed interface Persist extends LogState.Write {
     record Voted(Votes votes) implements Persist {}
 
     /** This was chosen; a vote of this slot is no longer needed. */
-    record Chosen(Slot slot, Entry entry) implements Persist {}
+    record Chosen(LogSlot slot, Entry entry) implements Persist {}
 
     /**
      * A snapshot, one's own or a peer's, takes the place of the last one.
      *
      * @param keptFrom entries before this slot are dropped, and a vote that the snapshot covers
      */
-    record Snapshotted(Snapshot snapshot, Slot keptFrom) implements Persist {}
+    record Snapshotted(Snapshot snapshot, LogSlot keptFrom) implements Persist {}
 
     /** That founder was met under this incarnation. */
     record Noted(NodeId founder, long incarnation) implements Persist {}

@@ -1,11 +1,11 @@
 package coterie.consensus.member;
 
 import coterie.consensus.Entry;
+import coterie.consensus.LogSlot;
 import coterie.consensus.Notice;
 import coterie.consensus.ProposalId;
 import coterie.consensus.ProposalOutcome;
 import coterie.consensus.ProposalOutcome.Cause;
-import coterie.consensus.Slot;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
 import java.util.ArrayList;
@@ -133,7 +133,7 @@ public final class Proposals {
         }
     }
 
-    private static ProposalOutcome outcome(ProposalId id, Slot slot, boolean effective) {
+    private static ProposalOutcome outcome(ProposalId id, LogSlot slot, boolean effective) {
         return effective
                 ? new ProposalOutcome.Decided(id, slot)
                 : new ProposalOutcome.Ineffective(id);

@@ -1,6 +1,6 @@
 package coterie.consensus.member;
 
-import coterie.consensus.Slot;
+import coterie.consensus.LogSlot;
 
 /** What a {@link Voter} must find again on its disk. */
 public interface Votes {
@@ -10,7 +10,7 @@ public interface Votes {
     }
 
     /** What is still needed once all slots before this one are learned. */
-    default Votes from(Slot next) {
+    default Votes from(LogSlot next) {
         return this;
     }
 }

@@ -1,6 +1,6 @@
 package coterie.consensus.paxos;
 
-import coterie.consensus.Slot;
+import coterie.consensus.LogSlot;
 import coterie.consensus.member.DurableState;
 import coterie.consensus.member.Votes;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +24,7 @@ public record AcceptorState(Ballot promised, @Nullable Vote accepted) implements
     }
 
     @Override
-    public Votes from(Slot next) {
+    public Votes from(LogSlot next) {
         return accepted != null && accepted.slot().isBefore(next)
                 ? new AcceptorState(promised, null)
                 : this;

@@ -3,7 +3,7 @@ package coterie.consensus.paxos;
 import coterie.consensus.Entry;
 import coterie.consensus.Generation;
 import coterie.consensus.LogMessage;
-import coterie.consensus.Slot;
+import coterie.consensus.LogSlot;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +22,7 @@ public sealed interface PaxosMessage extends LogMessage {
     /** What a proposer asks the voters; its ballot bears its name. */
     sealed interface Question extends PaxosMessage {
         /** The first slot that the proposer has not learned. */
-        Slot slot();
+        LogSlot slot();
 
         /** In which ballot it asks. */
         Ballot ballot();
@@ -31,7 +31,7 @@ public sealed interface PaxosMessage extends LogMessage {
     /** What a voter answers a proposer. */
     sealed interface Answer extends PaxosMessage {
         /** That of the question. */
-        Slot slot();
+        LogSlot slot();
 
         /** That of the question. */
         Ballot ballot();
@@ -44,7 +44,7 @@ public sealed interface PaxosMessage extends LogMessage {
     }
 
     /** Phase 1: promise to accept nothing in a lower ballot, in this slot and all after it. */
-    record Prepare(Generation generation, Slot slot, Ballot ballot) implements Question {}
+    record Prepare(Generation generation, LogSlot slot, Ballot ballot) implements Question {}
 
     /**
      * It is promised, and on disk.
@@ -53,22 +53,22 @@ public sealed interface PaxosMessage extends LogMessage {
      */
     record Promise(
             Generation generation,
-            Slot slot,
+            LogSlot slot,
             Ballot ballot,
             long incarnation,
             @Nullable Vote accepted)
             implements CountedAnswer {}
 
     /** Phase 2: accept this entry. */
-    record Accept(Generation generation, Slot slot, Ballot ballot, Entry entry)
+    record Accept(Generation generation, LogSlot slot, Ballot ballot, Entry entry)
             implements Question {}
 
     /** It is accepted, and on disk. */
-    record Accepted(Generation generation, Slot slot, Ballot ballot, long incarnation)
+    record Accepted(Generation generation, LogSlot slot, Ballot ballot, long incarnation)
             implements CountedAnswer {}
 
     /** Do you still hold to this ballot? Sent by who leads, every now and then. */
-    record Confirm(Generation generation, Slot slot, Ballot ballot, long round)
+    record Confirm(Generation generation, LogSlot slot, Ballot ballot, long round)
             implements Question {}
 
     /**
@@ -76,7 +76,8 @@ public sealed interface PaxosMessage extends LogMessage {
      *
      * @param round that of the question
      */
-    record Confirmed(Generation generation, Slot slot, Ballot ballot, long incarnation, long round)
+    record Confirmed(
+            Generation generation, LogSlot slot, Ballot ballot, long incarnation, long round)
             implements CountedAnswer {}
 
     /**
@@ -84,7 +85,7 @@ public sealed interface PaxosMessage extends LogMessage {
      *
      * @param promised the one that stands in its way
      */
-    record Refuse(Generation generation, Slot slot, Ballot ballot, Ballot promised)
+    record Refuse(Generation generation, LogSlot slot, Ballot ballot, Ballot promised)
             implements Answer {}
 
     /**
@@ -92,10 +93,10 @@ public sealed interface PaxosMessage extends LogMessage {
      *
      * @param incarnation the one to admit
      */
-    record Unadmitted(Generation generation, Slot slot, Ballot ballot, long incarnation)
+    record Unadmitted(Generation generation, LogSlot slot, Ballot ballot, long incarnation)
             implements Answer {}
 
     /** This entry was chosen in that slot. Sent once to all members. */
-    record Chosen(Generation generation, Slot slot, Ballot ballot, Entry entry)
+    record Chosen(Generation generation, LogSlot slot, Ballot ballot, Entry entry)
             implements PaxosMessage {}
 }

@@ -2,8 +2,8 @@ package coterie.consensus.paxos;
 
 import coterie.consensus.Entry;
 import coterie.consensus.Generation;
+import coterie.consensus.LogSlot;
 import coterie.consensus.Notice;
-import coterie.consensus.Slot;
 import coterie.consensus.Voters;
 import coterie.consensus.member.Enrolment;
 import coterie.consensus.member.Leadership;
@@ -59,8 +59,8 @@ final class Proposer {
     private Phase phase = Phase.FOLLOWING;
     private Ballot ballot = Ballot.NONE;
     private Ballot highestSeen = Ballot.NONE;
-    private Slot slot = Slot.ZERO;
-    private Slot preparedAt = Slot.ZERO;
+    private LogSlot slot = LogSlot.ZERO;
+    private LogSlot preparedAt = LogSlot.ZERO;
     private long begunNanos;
     private long askedNanos;
     private Majority answers = new Majority(Voters.NOBODY);

@@ -3,8 +3,8 @@ package coterie.consensus.paxos;
 import coterie.consensus.Bytes;
 import coterie.consensus.Entry;
 import coterie.consensus.Generation;
+import coterie.consensus.LogSlot;
 import coterie.consensus.ProposalId;
-import coterie.consensus.Slot;
 import coterie.consensus.Voters;
 import coterie.consensus.member.DurableState;
 import coterie.consensus.member.Log;
@@ -53,7 +53,7 @@ public final class Recovery {
         DurableState longest = longest(survivors);
         survivors.values().forEach(survivor -> mustAgree(longest, survivor));
         Log log = replayed(longest);
-        SortedMap<Slot, Entry> entries = new TreeMap<>(longest.entries());
+        SortedMap<LogSlot, Entry> entries = new TreeMap<>(longest.entries());
         Vote vote = highestVote(survivors, longest);
         if (vote != null) {
             entries.put(log.next(), vote.entry());
@@ -125,7 +125,7 @@ public final class Recovery {
     private static SortedMap<NodeId, DurableState> founded(
             Generation generation,
             DurableState longest,
-            SortedMap<Slot, Entry> entries,
+            SortedMap<LogSlot, Entry> entries,
             SortedMap<NodeId, Long> incarnations) {
         SortedMap<NodeId, DurableState> states = new TreeMap<>();
         incarnations.forEach((node, incarnation) ->

@@ -11,7 +11,7 @@ import coterie.consensus.Effects;
 import coterie.consensus.Entry;
 import coterie.consensus.Generation;
 import coterie.consensus.LogMessage;
-import coterie.consensus.Slot;
+import coterie.consensus.LogSlot;
 import coterie.consensus.paxos.PaxosMessage.Accept;
 import coterie.consensus.paxos.PaxosMessage.Accepted;
 import coterie.consensus.paxos.PaxosMessage.Prepare;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class AcceptorTest {
 
     private static final Generation G = Generation.FIRST;
-    private static final Slot S = Slot.FIRST;
+    private static final LogSlot S = LogSlot.FIRST;
     private static final Entry X = command(N2, 1, "x");
     private static final Entry Y = command(N3, 2, "y");
     private static final Ballot LOW = new Ballot(1, N2);

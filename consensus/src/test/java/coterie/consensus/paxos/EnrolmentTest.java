@@ -6,7 +6,7 @@ import static coterie.consensus.paxos.Solo.OTHER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.consensus.Generation;
-import coterie.consensus.Slot;
+import coterie.consensus.LogSlot;
 import coterie.consensus.Voters;
 import coterie.consensus.member.Enrolment;
 import coterie.consensus.member.LogEvent;
@@ -24,7 +24,7 @@ class EnrolmentTest {
     @Test
     void aFounderVotesOnlyOnceEnoughOthersKnowIt() {
         Solo founder = new Solo(Solo.founding(OWN));
-        Prepare question = new Prepare(G, Slot.FIRST, new Ballot(1, N2));
+        Prepare question = new Prepare(G, LogSlot.FIRST, new Ballot(1, N2));
 
         founder.hear(N2, question).hear(N2, new Enrolled(G, OWN, OTHER)).hear(N2, question);
         assertThat(founder.sentTo(N2)).isEmpty();

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.consensus.Bytes;
 import coterie.consensus.Generation;
 import coterie.consensus.LogMessage;
-import coterie.consensus.Slot;
+import coterie.consensus.LogSlot;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
 import coterie.consensus.member.DurableState;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class LeadershipTest {
 
     private static final Generation G = Generation.FIRST;
-    private static final Slot S = Slot.FIRST;
+    private static final LogSlot S = LogSlot.FIRST;
 
     @Test
     void aNewLeaderTellsTheMembersThatDoNotVote() {

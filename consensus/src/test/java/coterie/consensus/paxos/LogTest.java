@@ -9,9 +9,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.consensus.Bytes;
 import coterie.consensus.Entry;
 import coterie.consensus.Generation;
+import coterie.consensus.LogSlot;
 import coterie.consensus.Notice;
 import coterie.consensus.ProposalId;
-import coterie.consensus.Slot;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
 import coterie.consensus.member.DurableState;
@@ -40,13 +40,13 @@ class LogTest {
 
     private static void fill(Log log, int entries) {
         for (int i = 0; i < entries; i++) {
-            Slot before = log.next().plus(-1);
+            LogSlot before = log.next().plus(-1);
             log.append(new Entry.Command(new ProposalId(N3, before.number(), before), Bytes.EMPTY));
         }
     }
 
     private static Entry change(long number, Voters before, Voters after) {
-        return new Entry.ChangeVoters(new ProposalId(N1, number, Slot.ZERO), before, after);
+        return new Entry.ChangeVoters(new ProposalId(N1, number, LogSlot.ZERO), before, after);
     }
 
     @Test
@@ -82,7 +82,7 @@ class LogTest {
                         boolean effective = whole.append(entry).effective();
                         assertThat(restored.append(entry).effective()).isEqualTo(effective);
                         if (number % 5 == 0) {
-                            Slot last = restored.next().plus(-1);
+                            LogSlot last = restored.next().plus(-1);
                             Snapshot snapshot = restored.snapshot(last, Bytes.EMPTY);
                             restored = new Log();
                             restored.install(snapshot);
@@ -101,7 +101,7 @@ class LogTest {
 
         assertThat(other.effective()).isFalse();
         assertThat(log.voters()).isEqualTo(two);
-        assertThat(log.votersSince()).isEqualTo(new Slot(2));
+        assertThat(log.votersSince()).isEqualTo(new LogSlot(2));
     }
 
     @Test
@@ -111,11 +111,11 @@ class LogTest {
             log.append(command(N1, i, "x".repeat(100 - Entry.OVERHEAD_BYTES)));
         }
 
-        assertThat(log.batch(new Slot(1), 1)).hasSize(1);
-        assertThat(log.batch(new Slot(1), 299)).hasSize(2);
-        assertThat(log.batch(new Slot(1), 300)).hasSize(3);
-        assertThat(log.batch(new Slot(4), 10_000)).hasSize(2);
-        assertThat(log.batch(new Slot(6), 10_000)).isEmpty();
+        assertThat(log.batch(new LogSlot(1), 1)).hasSize(1);
+        assertThat(log.batch(new LogSlot(1), 299)).hasSize(2);
+        assertThat(log.batch(new LogSlot(1), 300)).hasSize(3);
+        assertThat(log.batch(new LogSlot(4), 10_000)).hasSize(2);
+        assertThat(log.batch(new LogSlot(6), 10_000)).isEmpty();
     }
 
     @Test
@@ -124,7 +124,7 @@ class LogTest {
         Solo solo = new Solo(Solo.voting());
         List<Entry> entries = new ArrayList<>();
         for (int i = 1; i <= 2 * settings.keptEntries(); i++) {
-            Slot before = new Slot(i - 1);
+            LogSlot before = new LogSlot(i - 1);
             entries.add(new Entry.Command(new ProposalId(N2, i, before), Bytes.ofText("c" + i)));
         }
         Ballot theirs = new Ballot(1, N2);
@@ -135,11 +135,11 @@ class LogTest {
             solo.hear(
                     N2,
                     new PaxosMessage.Chosen(
-                            Generation.FIRST, new Slot(i), theirs, entries.get(i - 1)));
+                            Generation.FIRST, new LogSlot(i), theirs, entries.get(i - 1)));
         }
 
         assertThat(solo.disk.entries()).hasSize(settings.keptEntries());
-        assertThat(solo.disk.snapshot().slot()).isEqualTo(new Slot(entries.size()));
+        assertThat(solo.disk.snapshot().slot()).isEqualTo(new LogSlot(entries.size()));
         assertThat(solo.events).contains(LogEvent.LOG_TRUNCATED);
         assertThat(new Solo(solo.disk).applied).containsExactly(String.join(",", solo.applied));
     }
@@ -147,9 +147,9 @@ class LogTest {
     @Test
     void everyPrefixOfWhatIsStoredIsAStateToStartFrom() {
         DurableState state = Solo.voting();
-        Vote vote = new Vote(new Slot(1), new Ballot(2, N2), command(N2, 1, "x"));
-        SortedMap<Slot, Entry> entries = new TreeMap<>();
-        entries.put(new Slot(1), vote.entry());
+        Vote vote = new Vote(new LogSlot(1), new Ballot(2, N2), command(N2, 1, "x"));
+        SortedMap<LogSlot, Entry> entries = new TreeMap<>();
+        entries.put(new LogSlot(1), vote.entry());
 
         state = state.with(Solo.stored(new Ballot(1, N1)));
         state = state.with(Solo.stored(vote));
@@ -158,7 +158,7 @@ class LogTest {
 
         assertThat(AcceptorState.of(state).accepted()).isNull();
         assertThat(state.entries()).isEqualTo(entries);
-        assertThat(state.next()).isEqualTo(new Slot(2));
+        assertThat(state.next()).isEqualTo(new LogSlot(2));
         assertThat(new Solo(state).applied).containsExactly("", "x");
     }
 }

@@ -16,10 +16,10 @@ import coterie.consensus.Effects;
 import coterie.consensus.Entry;
 import coterie.consensus.Generation;
 import coterie.consensus.LogMessage;
+import coterie.consensus.LogSlot;
 import coterie.consensus.Notice;
 import coterie.consensus.ProposalId;
 import coterie.consensus.ProposalOutcome;
-import coterie.consensus.Slot;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
 import coterie.consensus.member.DurableState;
@@ -46,7 +46,7 @@ import org.junit.jupiter.api.Test;
 class PaxosNodeTest {
 
     private static final Generation G = Generation.FIRST;
-    private static final Slot S = Slot.FIRST;
+    private static final LogSlot S = LogSlot.FIRST;
     private static final long TIMEOUT_NANOS = 5_000 * Solo.MILLIS;
 
     private final Solo solo = new Solo(Solo.voting());
@@ -158,7 +158,7 @@ class PaxosNodeTest {
         Ballot mine = solo.ballot();
 
         for (int i = 1; i <= 3; i++) {
-            Slot slot = new Slot(i);
+            LogSlot slot = new LogSlot(i);
             Entry entry = new Entry.Command(solo.node.nextId(), Bytes.ofText("c" + i));
             solo.act(solo.node.propose(entry, TIMEOUT_NANOS, solo.nowNanos));
             solo.hear(N2, accepted(slot, mine));
@@ -332,7 +332,7 @@ class PaxosNodeTest {
         Voters before = Solo.voting().snapshot().voters();
         Voters after = Voters.NOBODY.with(N1, INCARNATION).with(n4, 4).with(n5, 5);
         Entry theirs = command(n5, 5, "theirs");
-        Slot second = S.next();
+        LogSlot second = S.next();
         solo.lead().fresh();
         Ballot mine = solo.ballot();
 
@@ -382,7 +382,8 @@ class PaxosNodeTest {
     void aNodeFollowsIntoALaterGenerationAsANewAcceptor() {
         Generation later = Generation.FIRST.next(7);
         Snapshot theirs =
-                new Snapshot(later, new Slot(9), Voters.NOBODY.with(N2, 5), List.of(), Bytes.EMPTY);
+                new Snapshot(
+                        later, new LogSlot(9), Voters.NOBODY.with(N2, 5), List.of(), Bytes.EMPTY);
 
         solo.hear(N2, new Superseded(later));
         assertThat(solo.sentTo(N2)).containsExactly(new CatchUp(G, S, INCARNATION));
@@ -391,7 +392,7 @@ class PaxosNodeTest {
         solo.hear(N2, new Install(theirs));
 
         assertThat(solo.node.generation()).isEqualTo(later);
-        assertThat(solo.node.next()).isEqualTo(new Slot(10));
+        assertThat(solo.node.next()).isEqualTo(new LogSlot(10));
         assertThat(solo.node.mayVote()).isFalse();
         assertThat(solo.disk.incarnation()).isNotEqualTo(INCARNATION);
         assertThat(solo.events).contains(LogEvent.GENERATION_ADOPTED);

@@ -11,7 +11,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import coterie.consensus.Bytes;
 import coterie.consensus.Entry;
 import coterie.consensus.Generation;
-import coterie.consensus.Slot;
+import coterie.consensus.LogSlot;
 import coterie.consensus.member.DurableState;
 import coterie.consensus.member.MemberMessage;
 import coterie.consensus.member.Persist;
@@ -29,7 +29,7 @@ class RecoveryTest {
     private static final Entry Y = command(N2, 2, "y");
     private static final Entry Z = command(N3, 3, "z");
     private static final DurableState EMPTY = Solo.voting();
-    private static final DurableState ONE = EMPTY.with(new Persist.Chosen(new Slot(1), X));
+    private static final DurableState ONE = EMPTY.with(new Persist.Chosen(new LogSlot(1), X));
 
     private final SplittableRandom random = new SplittableRandom(1);
 
@@ -58,7 +58,7 @@ class RecoveryTest {
         Solo first = new Solo(recovered(N1, ONE, EMPTY, N1, N2));
         DurableState second = recovered(N2, ONE, EMPTY, N1, N2);
 
-        assertThat(second.entries().get(Slot.FIRST)).isEqualTo(X);
+        assertThat(second.entries().get(LogSlot.FIRST)).isEqualTo(X);
         assertThat(first.applied).containsExactly("", "x");
         assertThat(first.node.mayVote()).isTrue();
         assertThat(first.node.voters().nodes()).containsExactly(N1, N2);
@@ -71,8 +71,8 @@ class RecoveryTest {
         DurableState high = voted(ONE, new Ballot(3, N2), Z);
         DurableState passed = voted(EMPTY, new Ballot(9, N3), Y);
 
-        Entry taken = recovered(N1, low, high, N1).entries().get(new Slot(2));
-        Entry notOfAnEarlierSlot = recovered(N1, ONE, passed, N1).entries().get(new Slot(2));
+        Entry taken = recovered(N1, low, high, N1).entries().get(new LogSlot(2));
+        Entry notOfAnEarlierSlot = recovered(N1, ONE, passed, N1).entries().get(new LogSlot(2));
 
         assertThat(taken).isEqualTo(Z);
         assertThat(notOfAnEarlierSlot).isInstanceOf(Entry.ChangeVoters.class);
@@ -119,7 +119,7 @@ class RecoveryTest {
 
     @Test
     void refusesVotersThatAreNoSurvivorsAndLogsThatDisagree() {
-        DurableState other = EMPTY.with(new Persist.Chosen(new Slot(1), Y));
+        DurableState other = EMPTY.with(new Persist.Chosen(new LogSlot(1), Y));
 
         assertThatThrownBy(() ->
                         Recovery.recover(

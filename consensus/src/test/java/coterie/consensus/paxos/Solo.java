@@ -5,9 +5,9 @@ import coterie.consensus.Effects;
 import coterie.consensus.Entry;
 import coterie.consensus.Generation;
 import coterie.consensus.LogMessage;
+import coterie.consensus.LogSlot;
 import coterie.consensus.Notice;
 import coterie.consensus.ProposalId;
-import coterie.consensus.Slot;
 import coterie.consensus.Snapshot;
 import coterie.consensus.StateMachine;
 import coterie.consensus.Voters;
@@ -69,7 +69,8 @@ final class Solo implements StateMachine {
     }
 
     static Entry.Command command(NodeId proposer, long number, String text) {
-        return new Entry.Command(new ProposalId(proposer, number, Slot.ZERO), Bytes.ofText(text));
+        return new Entry.Command(
+                new ProposalId(proposer, number, LogSlot.ZERO), Bytes.ofText(text));
     }
 
     /** Forgets what was sent, told and counted so far. */
@@ -132,16 +133,16 @@ final class Solo implements StateMachine {
         return this;
     }
 
-    static PaxosMessage.Promise promise(Slot slot, Ballot ballot) {
+    static PaxosMessage.Promise promise(LogSlot slot, Ballot ballot) {
         return new PaxosMessage.Promise(Generation.FIRST, slot, ballot, OTHER, null);
     }
 
-    static PaxosMessage.Accepted accepted(Slot slot, Ballot ballot) {
+    static PaxosMessage.Accepted accepted(LogSlot slot, Ballot ballot) {
         return new PaxosMessage.Accepted(Generation.FIRST, slot, ballot, OTHER);
     }
 
     @Override
-    public void apply(Slot slot, Bytes command) {
+    public void apply(LogSlot slot, Bytes command) {
         applied.add(new String(command.toArray(), java.nio.charset.StandardCharsets.UTF_8));
     }
 

@@ -2,10 +2,10 @@ package coterie.consensus.simulation;
 
 import coterie.consensus.Entry;
 import coterie.consensus.LogMessage;
+import coterie.consensus.LogSlot;
 import coterie.consensus.Notice;
 import coterie.consensus.ProposalId;
 import coterie.consensus.ProposalOutcome;
-import coterie.consensus.Slot;
 import coterie.consensus.member.LogEvent;
 import coterie.consensus.member.Persist;
 import coterie.ring.NodeId;
@@ -28,8 +28,8 @@ final class Judge implements Witness {
     private final List<String> violations = new ArrayList<>();
     private final Set<Rule> broken = EnumSet.noneOf(Rule.class);
     private final Set<LogEvent> events = EnumSet.noneOf(LogEvent.class);
-    private final Map<Slot, Entry> chosen = new TreeMap<>();
-    private final NavigableMap<Long, Slot> lastChosenBy = new TreeMap<>();
+    private final Map<LogSlot, Entry> chosen = new TreeMap<>();
+    private final NavigableMap<Long, LogSlot> lastChosenBy = new TreeMap<>();
     private final Map<ProposalId, Entry> proposed = new TreeMap<>();
     private final Map<ProposalId, ProposalOutcome> outcomes = new TreeMap<>();
     private String longest = "";
@@ -75,13 +75,13 @@ final class Judge implements Witness {
     @Override
     public void decided(NodeId node, Notice.Learned message) {
         mustBeOnlyOne(node, message.slot(), message.entry());
-        Map.Entry<Long, Slot> last = lastChosenBy.lastEntry();
+        Map.Entry<Long, LogSlot> last = lastChosenBy.lastEntry();
         if (last == null || last.getValue().isBefore(message.slot())) {
             lastChosenBy.put(clock.getAsLong(), message.slot());
         }
     }
 
-    private void mustBeOnlyOne(NodeId node, Slot slot, Entry entry) {
+    private void mustBeOnlyOne(NodeId node, LogSlot slot, Entry entry) {
         Entry first = chosen.putIfAbsent(slot, entry);
         if (first != null && !first.equals(entry)) {
             violated(
@@ -116,7 +116,7 @@ final class Judge implements Witness {
             }
             case Notice.Installed _ -> compare(node, ledger);
             case Notice.LeadershipConfirmed confirmed -> {
-                Map.Entry<Long, Slot> before = lastChosenBy.lowerEntry(confirmed.sinceNanos());
+                Map.Entry<Long, LogSlot> before = lastChosenBy.lowerEntry(confirmed.sinceNanos());
                 if (before != null && !before.getValue().isBefore(confirmed.next())) {
                     violated(
                             Rule.NO_LEADER_IS_DECEIVED,

@@ -1,7 +1,7 @@
 package coterie.consensus.simulation;
 
 import coterie.consensus.Bytes;
-import coterie.consensus.Slot;
+import coterie.consensus.LogSlot;
 import coterie.consensus.StateMachine;
 import coterie.ring.NodeId;
 import java.nio.charset.StandardCharsets;
@@ -28,7 +28,7 @@ final class Ledger implements StateMachine {
     }
 
     @Override
-    public void apply(Slot slot, Bytes command) {
+    public void apply(LogSlot slot, Bytes command) {
         lines += slot + " " + text(command) + "\n";
     }
 

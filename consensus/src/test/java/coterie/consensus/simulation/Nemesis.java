@@ -2,7 +2,7 @@ package coterie.consensus.simulation;
 
 import coterie.consensus.Bytes;
 import coterie.consensus.Entry;
-import coterie.consensus.Slot;
+import coterie.consensus.LogSlot;
 import coterie.consensus.Voters;
 import coterie.consensus.member.DurableState;
 import coterie.consensus.member.LogNode;
@@ -149,7 +149,7 @@ final class Nemesis {
 
     /** Some others, as many or two more or less, as far as the node knows them. */
     private @Nullable Entry otherVoters(LogNode node) {
-        if (node.isJoining() || !Slot.FIRST.isBefore(node.next())) {
+        if (node.isJoining() || !LogSlot.FIRST.isBefore(node.next())) {
             return null;
         }
         Voters before = node.voters();

@@ -1,8 +1,8 @@
 package coterie.replication.cluster;
 
 import coterie.consensus.Bytes;
+import coterie.consensus.LogSlot;
 import coterie.consensus.ProposalId;
-import coterie.consensus.Slot;
 import coterie.consensus.StateMachine;
 import coterie.replication.agreed.AgreedCodec;
 import coterie.replication.agreed.AgreedState;
@@ -24,8 +24,8 @@ final class AgreedLog implements StateMachine {
     static final int REMEMBERED_SLOTS = ProposalId.WINDOW_SLOTS;
 
     private final Consumer<String> notUnderstood;
-    private final TreeMap<Slot, Verdict.Rejected> rejected = new TreeMap<>();
-    private @Nullable Slot appliedFrom;
+    private final TreeMap<LogSlot, Verdict.Rejected> rejected = new TreeMap<>();
+    private @Nullable LogSlot appliedFrom;
     private @Nullable AgreedState state;
 
     /**
@@ -41,12 +41,12 @@ final class AgreedLog implements StateMachine {
     }
 
     /** Whether it is known what became of the command in the slot: it was applied here. */
-    boolean hasApplied(Slot slot) {
+    boolean hasApplied(LogSlot slot) {
         return appliedFrom != null && !slot.isBefore(appliedFrom);
     }
 
     /** Why the command in the slot has changed nothing, or null if it was granted. */
-    Verdict.@Nullable Rejected rejection(Slot slot) {
+    Verdict.@Nullable Rejected rejection(LogSlot slot) {
         return rejected.get(slot);
     }
 
@@ -55,7 +55,7 @@ final class AgreedLog implements StateMachine {
      * so: whoever proposes one of a newer kind must know that all members are new enough.
      */
     @Override
-    public void apply(Slot slot, Bytes command) {
+    public void apply(LogSlot slot, Bytes command) {
         if (appliedFrom == null) {
             appliedFrom = slot;
         }

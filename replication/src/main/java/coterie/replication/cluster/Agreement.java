@@ -4,12 +4,12 @@ import coterie.consensus.Bytes;
 import coterie.consensus.Effects;
 import coterie.consensus.Entry;
 import coterie.consensus.LogMessage;
+import coterie.consensus.LogSlot;
 import coterie.consensus.LogState;
 import coterie.consensus.Notice;
 import coterie.consensus.ProposalId;
 import coterie.consensus.ProposalOutcome;
 import coterie.consensus.ReplicatedLog;
-import coterie.consensus.Slot;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
 import coterie.replication.agreed.AgreedCodec;
@@ -211,7 +211,7 @@ public final class Agreement {
     }
 
     /** The first slot that this node has not learned. */
-    Slot next() {
+    LogSlot next() {
         return log.next();
     }
 

@@ -1,7 +1,7 @@
 package coterie.replication.cluster;
 
+import coterie.consensus.LogSlot;
 import coterie.consensus.Notice;
-import coterie.consensus.Slot;
 import coterie.consensus.Voters;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.agreed.Command;
@@ -84,7 +84,7 @@ public final class RingDuties {
         this.isFounding =
                 known != null
                         && known.membership().states().containsKey(self)
-                        && !Slot.FIRST.isBefore(agreement.next());
+                        && !LogSlot.FIRST.isBefore(agreement.next());
         agreement.follow(this::agreed);
         agreement.whenConfirmed(this::confirmed);
     }

@@ -1,6 +1,6 @@
 package coterie.replication.message;
 
-import coterie.consensus.Slot;
+import coterie.consensus.LogSlot;
 import coterie.ring.Epoch;
 import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
@@ -18,7 +18,7 @@ import coterie.storage.codec.Output;
  *     it, with {@link #MAX_RUNNING} running ones at most
  */
 public record LeaseGrant(
-        long number, boolean given, Epoch allHaveCome, Slot next, TransferStatus transfers)
+        long number, boolean given, Epoch allHaveCome, LogSlot next, TransferStatus transfers)
         implements NodeMessage {
 
     static final int KIND = 0xA2;
@@ -51,7 +51,7 @@ public record LeaseGrant(
         long number = in.u64();
         boolean given = (in.u8() & GIVEN) != 0;
         Epoch allHaveCome = new Epoch(in.u64());
-        Slot next = new Slot(in.u64());
+        LogSlot next = new LogSlot(in.u64());
         TransferStatus transfers = TransferStatus.decode(epoch, MAX_RUNNING, in);
         return new LeaseGrant(number, given, allHaveCome, next, transfers);
     }

@@ -2,8 +2,8 @@ package coterie.replication.paxos;
 
 import coterie.consensus.Entry;
 import coterie.consensus.Generation;
+import coterie.consensus.LogSlot;
 import coterie.consensus.LogState;
-import coterie.consensus.Slot;
 import coterie.consensus.member.DurableState;
 import coterie.consensus.paxos.AcceptorState;
 import coterie.storage.codec.Input;
@@ -36,7 +36,7 @@ public final class DurableStateCodec {
         LogFields.put(out, AcceptorState.of(state).promised());
         LogFields.put(out, AcceptorState.of(state).accepted());
         LogFields.put(out, state.snapshot());
-        LogFields.put(out, state.entries().isEmpty() ? Slot.ZERO : state.entries().firstKey());
+        LogFields.put(out, state.entries().isEmpty() ? LogSlot.ZERO : state.entries().firstKey());
         LogFields.putEntries(out, List.copyOf(state.entries().values()));
         return out.toBytes();
     }
@@ -72,9 +72,9 @@ public final class DurableStateCodec {
         }
     }
 
-    private static SortedMap<Slot, Entry> entries(Input in) throws MalformedException {
-        Slot slot = LogFields.slot(in);
-        TreeMap<Slot, Entry> entries = new TreeMap<>();
+    private static SortedMap<LogSlot, Entry> entries(Input in) throws MalformedException {
+        LogSlot slot = LogFields.slot(in);
+        TreeMap<LogSlot, Entry> entries = new TreeMap<>();
         for (Entry entry : LogFields.entries(in)) {
             entries.put(slot, entry);
             slot = slot.next();

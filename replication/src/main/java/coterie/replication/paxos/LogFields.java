@@ -3,8 +3,8 @@ package coterie.replication.paxos;
 import coterie.consensus.Bytes;
 import coterie.consensus.Entry;
 import coterie.consensus.Generation;
+import coterie.consensus.LogSlot;
 import coterie.consensus.ProposalId;
-import coterie.consensus.Slot;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
 import coterie.consensus.paxos.Ballot;
@@ -51,12 +51,12 @@ final class LogFields {
         return new Generation(in.varint(), in.u64());
     }
 
-    static void put(Output out, Slot slot) {
+    static void put(Output out, LogSlot slot) {
         out.varint(slot.number());
     }
 
-    static Slot slot(Input in) throws MalformedException {
-        return new Slot(in.varint());
+    static LogSlot slot(Input in) throws MalformedException {
+        return new LogSlot(in.varint());
     }
 
     static void put(Output out, Ballot ballot) {
@@ -181,7 +181,7 @@ final class LogFields {
 
     /** The generation stands before it, where the message or the state tells its own. */
     static Snapshot snapshot(Generation generation, Input in) throws MalformedException {
-        Slot slot = slot(in);
+        LogSlot slot = slot(in);
         Voters voters = voters(in);
         int count = in.count(LEAST_CHOSEN_BYTES);
         List<Snapshot.Chosen> recent = new ArrayList<>(count);

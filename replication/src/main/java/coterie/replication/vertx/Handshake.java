@@ -134,7 +134,7 @@ final class Handshake {
                             + ProtocolVersion.CURRENT);
         }
         return asks
-                ? new Asked(Buffer.buffer(Question.read(in)), spoken(version))
+                ? new Asked(Buffer.buffer(StrangerFrame.read(in)), spoken(version))
                 : judge(readGreeting(in), version);
     }
 

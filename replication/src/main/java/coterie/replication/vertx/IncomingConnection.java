@@ -257,17 +257,17 @@ final class IncomingConnection {
         if (state != State.ASKING) {
             return;
         }
-        if (answer.length > Question.MAX_ANSWER_BYTES) {
+        if (answer.length > StrangerFrame.MAX_ANSWER_BYTES) {
             refuse(
                     RefusalReason.NO_ANSWER,
                     "the answer would have "
                             + answer.length
                             + " bytes, and "
-                            + Question.MAX_ANSWER_BYTES
+                            + StrangerFrame.MAX_ANSWER_BYTES
                             + " are allowed");
         } else {
             state = State.ANSWERING;
-            writeOn(Question.answer(version, answer), 0);
+            writeOn(StrangerFrame.answer(version, answer), 0);
         }
     }
 

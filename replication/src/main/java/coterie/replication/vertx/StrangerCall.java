@@ -38,7 +38,7 @@ public final class StrangerCall {
                         new NetClientOptions()
                                 .setTcpNoDelay(true)
                                 .setConnectTimeout(Math.toIntExact(timeout.toMillis())));
-        reader.limit(Question.ANSWER_LIMIT_BYTES);
+        reader.limit(StrangerFrame.ANSWER_LIMIT_BYTES);
     }
 
     /** Why there is no answer. The message names the address and says it all, for an operator. */
@@ -74,12 +74,12 @@ public final class StrangerCall {
      */
     public static Future<byte[]> ask(
             Vertx vertx, PeerGuard guard, HostPort address, byte[] question, Duration timeout) {
-        if (question.length > Question.MAX_BYTES) {
+        if (question.length > StrangerFrame.MAX_BYTES) {
             throw new IllegalArgumentException(
                     "a question of "
                             + question.length
                             + " bytes; "
-                            + Question.MAX_BYTES
+                            + StrangerFrame.MAX_BYTES
                             + " are allowed");
         }
         if (timeout.toMillis() < 1) {
@@ -87,7 +87,7 @@ public final class StrangerCall {
         }
         StrangerCall call = new StrangerCall(vertx, guard, address, timeout);
         Context context = ((VertxInternal) vertx).createEventLoopContext();
-        Buffer asked = Question.ask(question);
+        Buffer asked = StrangerFrame.ask(question);
         context.runOnContext(_ -> call.begin(vertx, asked));
         return call.end.future();
     }
@@ -136,7 +136,7 @@ public final class StrangerCall {
     }
 
     private boolean take(byte[] bytes, int at, int length) throws MalformedException {
-        Question.Reply reply = Question.readReply(bytes, at, length);
+        StrangerFrame.Reply reply = StrangerFrame.readReply(bytes, at, length);
         if (reply.refusal() != null) {
             RefusalReason reason = reply.refusal().reason();
             fail(reason, "refuses to answer (" + reason + "): " + reply.refusal().detail());

@@ -10,10 +10,10 @@ import java.util.function.Consumer;
 public interface StrangerListener {
 
     /** The longest question, in bytes. */
-    int MAX_QUESTION_BYTES = Question.MAX_BYTES;
+    int MAX_QUESTION_BYTES = StrangerFrame.MAX_BYTES;
 
     /** The longest answer, in bytes. */
-    int MAX_ANSWER_BYTES = Question.MAX_ANSWER_BYTES;
+    int MAX_ANSWER_BYTES = StrangerFrame.MAX_ANSWER_BYTES;
 
     /**
      * A stranger asks. Called as a task of any of the shards' loops; it must not tarry. What it

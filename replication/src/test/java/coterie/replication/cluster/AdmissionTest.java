@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.consensus.Bytes;
 import coterie.consensus.Generation;
-import coterie.consensus.Slot;
+import coterie.consensus.LogSlot;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
 import coterie.replication.agreed.Address;
@@ -68,7 +68,7 @@ class AdmissionTest {
     private Snapshot present() {
         Bytes state = Bytes.copyOf(AgreedCodec.encode(isUndone ? founding() : agreed));
         return new Snapshot(
-                Generation.FIRST, new Slot(3), Voters.founding(List.of(N1)), List.of(), state);
+                Generation.FIRST, new LogSlot(3), Voters.founding(List.of(N1)), List.of(), state);
     }
 
     private final class View implements ClusterView {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.consensus.Bytes;
 import coterie.consensus.Generation;
-import coterie.consensus.Slot;
+import coterie.consensus.LogSlot;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
 import coterie.consensus.member.MemberMessage;
@@ -236,7 +236,7 @@ class AgreementTest {
         Snapshot nonsense =
                 new Snapshot(
                         new Generation(9, 9),
-                        new Slot(900),
+                        new LogSlot(900),
                         Voters.NOBODY,
                         List.of(),
                         Bytes.ofText("nonsense"));

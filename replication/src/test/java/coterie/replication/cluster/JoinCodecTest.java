@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import coterie.consensus.Bytes;
 import coterie.consensus.Generation;
-import coterie.consensus.Slot;
+import coterie.consensus.LogSlot;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
 import coterie.replication.agreed.Address;
@@ -42,7 +42,7 @@ class JoinCodecTest {
                     CLUSTER,
                     new Snapshot(
                             Generation.FIRST,
-                            new Slot(7),
+                            new LogSlot(7),
                             Voters.founding(List.of(new NodeId("n1"))),
                             List.of(),
                             Bytes.copyOf(new byte[] {1, 2})));

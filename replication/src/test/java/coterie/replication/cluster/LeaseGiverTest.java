@@ -2,8 +2,8 @@ package coterie.replication.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.consensus.LogSlot;
 import coterie.consensus.Notice;
-import coterie.consensus.Slot;
 import coterie.replication.message.RingReport;
 import coterie.replication.message.TransferStatus;
 import coterie.ring.Epoch;
@@ -37,7 +37,7 @@ class LeaseGiverTest {
     }
 
     private static Notice.LeadershipConfirmed leads(long term, long sinceNanos) {
-        return new Notice.LeadershipConfirmed(term, new Slot(5), sinceNanos);
+        return new Notice.LeadershipConfirmed(term, new LogSlot(5), sinceNanos);
     }
 
     private void hear(NodeId member, long number, Epoch epoch, long nowNanos) {

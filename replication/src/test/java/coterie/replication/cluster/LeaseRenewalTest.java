@@ -2,7 +2,7 @@ package coterie.replication.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.consensus.Slot;
+import coterie.consensus.LogSlot;
 import coterie.replication.message.LeaseGrant;
 import coterie.replication.message.RingReport;
 import coterie.replication.message.TransferStatus;
@@ -32,7 +32,7 @@ class LeaseRenewalTest {
     }
 
     private static LeaseGrant answer(RingReport report, boolean given) {
-        return new LeaseGrant(report.number(), given, report.epoch(), new Slot(9), IDLE);
+        return new LeaseGrant(report.number(), given, report.epoch(), new LogSlot(9), IDLE);
     }
 
     private static TransferStatus fetching(int left, long keysDone) {

@@ -1,6 +1,6 @@
 package coterie.replication.message;
 
-import coterie.consensus.Slot;
+import coterie.consensus.LogSlot;
 import coterie.replication.api.Count;
 import coterie.replication.api.Evidence;
 import coterie.replication.api.Failure;
@@ -90,7 +90,7 @@ final class MessageExamples {
                             id,
                             random.nextBoolean(),
                             new Epoch(random.nextLong(1, Long.MAX_VALUE)),
-                            new Slot(random.nextLong(Long.MAX_VALUE)),
+                            new LogSlot(random.nextLong(Long.MAX_VALUE)),
                             transfers(epoch, LeaseGrant.MAX_RUNNING, random));
             case 4 -> new Consensus(epoch, PaxosExamples.MESSAGES.from(random));
             case 0 -> request(id, epoch, random);

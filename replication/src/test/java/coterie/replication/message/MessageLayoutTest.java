@@ -3,7 +3,7 @@ package coterie.replication.message;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.consensus.Slot;
+import coterie.consensus.LogSlot;
 import coterie.replication.api.Count;
 import coterie.replication.api.Evidence;
 import coterie.replication.api.Failure;
@@ -256,7 +256,7 @@ class MessageLayoutTest {
                         + running;
         assertLayout(new RingReport(0xAB, transfers), "a1" + head + "00000000000000ab" + body);
         assertLayout(
-                new LeaseGrant(0xAB, true, new Epoch(4), new Slot(7), transfers),
+                new LeaseGrant(0xAB, true, new Epoch(4), new LogSlot(7), transfers),
                 "a2"
                         + head
                         + "00000000000000ab"
@@ -265,7 +265,7 @@ class MessageLayoutTest {
                         + "0000000000000007"
                         + body);
         assertLayout(
-                new LeaseGrant(0xAB, false, EPOCH, new Slot(7), TransferStatus.idle(EPOCH)),
+                new LeaseGrant(0xAB, false, EPOCH, new LogSlot(7), TransferStatus.idle(EPOCH)),
                 "a2"
                         + head
                         + "00000000000000ab"

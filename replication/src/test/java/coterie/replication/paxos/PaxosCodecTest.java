@@ -7,9 +7,9 @@ import coterie.consensus.Bytes;
 import coterie.consensus.Entry;
 import coterie.consensus.Generation;
 import coterie.consensus.LogMessage;
+import coterie.consensus.LogSlot;
 import coterie.consensus.LogState;
 import coterie.consensus.ProposalId;
-import coterie.consensus.Slot;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
 import coterie.consensus.member.DurableState;
@@ -36,10 +36,11 @@ class PaxosCodecTest {
 
     private static final NodeId N1 = new NodeId("n1");
     private static final NodeId N2 = new NodeId("n2");
-    private static final Slot SLOT = new Slot(7);
+    private static final LogSlot SLOT = new LogSlot(7);
     private static final Ballot BALLOT = new Ballot(3, N2);
     private static final Entry COMMAND =
-            new Entry.Command(new ProposalId(N1, 0xA1, new Slot(6)), Bytes.copyOf(new byte[] {9}));
+            new Entry.Command(
+                    new ProposalId(N1, 0xA1, new LogSlot(6)), Bytes.copyOf(new byte[] {9}));
     private static final String LIFE = "01" + "0000000000000000";
     private static final String COMMAND_BYTES =
             "01" + "026e31" + "00000000000000a1" + "06" + "01" + "09";
@@ -205,7 +206,7 @@ class PaxosCodecTest {
                 DurableState.fresh(Snapshot.founding(Voters.founding(List.of(N1)), Bytes.EMPTY), 5)
                         .with(new Persist.Noted(N2, 5))
                         .with(new Persist.Enrolled())
-                        .with(new Persist.Chosen(Slot.FIRST, COMMAND))
+                        .with(new Persist.Chosen(LogSlot.FIRST, COMMAND))
                         .with(
                                 new Persist.Voted(
                                         new AcceptorState(

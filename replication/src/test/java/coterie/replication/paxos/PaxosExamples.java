@@ -4,8 +4,8 @@ import coterie.consensus.Bytes;
 import coterie.consensus.Entry;
 import coterie.consensus.Generation;
 import coterie.consensus.LogMessage;
+import coterie.consensus.LogSlot;
 import coterie.consensus.ProposalId;
-import coterie.consensus.Slot;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
 import coterie.consensus.member.DurableState;
@@ -23,7 +23,7 @@ public final class PaxosExamples {
 
     private static final Gen<NodeId> NODES = Gen.ints(1, 9).map(number -> new NodeId("n" + number));
 
-    private static final Gen<Slot> SLOTS = Gen.ints(0, 1 << 20).map(Slot::new);
+    private static final Gen<LogSlot> SLOTS = Gen.ints(0, 1 << 20).map(LogSlot::new);
 
     private static final Gen<Generation> GENERATIONS =
             Gen.ints(0, 3).flatMap(number -> Gen.longs().map(salt -> new Generation(number, salt)));
@@ -72,7 +72,7 @@ public final class PaxosExamples {
     public static final Gen<LogMessage> MESSAGES =
             random -> {
                 Generation life = GENERATIONS.from(random);
-                Slot slot = SLOTS.from(random);
+                LogSlot slot = SLOTS.from(random);
                 Ballot ballot = BALLOTS.from(random);
                 Entry entry = ENTRIES.from(random);
                 long number = random.nextLong();
@@ -113,8 +113,8 @@ public final class PaxosExamples {
     /** What may be on a disk. */
     static final Gen<DurableState> STATES =
             random -> {
-                TreeMap<Slot, Entry> entries = new TreeMap<>();
-                Slot slot = SLOTS.from(random);
+                TreeMap<LogSlot, Entry> entries = new TreeMap<>();
+                LogSlot slot = SLOTS.from(random);
                 for (int left = random.nextInt(4); left > 0; left--) {
                     entries.put(slot, ENTRIES.from(random));
                     slot = slot.next();

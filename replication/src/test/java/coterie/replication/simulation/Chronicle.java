@@ -1,8 +1,8 @@
 package coterie.replication.simulation;
 
 import coterie.consensus.Entry;
+import coterie.consensus.LogSlot;
 import coterie.consensus.ProposalId;
-import coterie.consensus.Slot;
 import coterie.consensus.Voters;
 import coterie.consensus.history.History;
 import coterie.consensus.history.Item;
@@ -44,14 +44,14 @@ import org.jspecify.annotations.Nullable;
 final class Chronicle {
 
     private final Findings findings;
-    private final TreeMap<Slot, Entry> chosen = new TreeMap<>();
-    private final TreeMap<Slot, AgreedState> states = new TreeMap<>();
+    private final TreeMap<LogSlot, Entry> chosen = new TreeMap<>();
+    private final TreeMap<LogSlot, AgreedState> states = new TreeMap<>();
     private final TreeMap<Epoch, Topology> topologies = new TreeMap<>();
-    private final Map<NodeId, Slot> reached = new TreeMap<>();
-    private final Map<NodeId, Slot> saved = new TreeMap<>();
+    private final Map<NodeId, LogSlot> reached = new TreeMap<>();
+    private final Map<NodeId, LogSlot> saved = new TreeMap<>();
     private final Map<Vote, Map<NodeId, Long>> ballots = new LinkedHashMap<>();
     private final List<Consumer<Membership>> onEpoch = new ArrayList<>();
-    private final TreeMap<Slot, Item> items = new TreeMap<>();
+    private final TreeMap<LogSlot, Item> items = new TreeMap<>();
     private AgreedState latest;
     private Voters voters;
 
@@ -59,14 +59,14 @@ final class Chronicle {
         this.findings = findings;
         this.voters = voters;
         this.latest = founding;
-        states.put(Slot.ZERO, founding);
+        states.put(LogSlot.ZERO, founding);
         topologies.put(founding.membership().epoch(), founding.membership().topology());
     }
 
     /** A node's disk has this. */
     void saved(NodeId node, DurableState state) {
-        Slot known = saved.getOrDefault(node, Slot.ZERO);
-        for (Map.Entry<Slot, Entry> one : state.entries().tailMap(known.next()).entrySet()) {
+        LogSlot known = saved.getOrDefault(node, LogSlot.ZERO);
+        for (Map.Entry<LogSlot, Entry> one : state.entries().tailMap(known.next()).entrySet()) {
             learned(node, one.getKey(), one.getValue());
         }
         if (!state.entries().isEmpty()) {
@@ -80,7 +80,7 @@ final class Chronicle {
             case ZabState zab -> note(zab.history());
             default -> {}
         }
-        Slot covered = state.snapshot().slot();
+        LogSlot covered = state.snapshot().slot();
         if (covered.equals(states.lastKey().next())) {
             countVotes(node, covered);
         }
@@ -105,7 +105,7 @@ final class Chronicle {
      * A snapshot can reach a disk before its last entry does, so the saved votes tell what was
      * chosen.
      */
-    private void countVotes(NodeId node, Slot slot) {
+    private void countVotes(NodeId node, LogSlot slot) {
         Voters entitled = voters;
         ballots.forEach((vote, cast) -> {
             long valid =
@@ -139,20 +139,20 @@ final class Chronicle {
         return other.length == 0 || Arrays.equals(AgreedCodec.encode(state), other);
     }
 
-    private void learned(NodeId node, Slot slot, Entry entry) {
+    private void learned(NodeId node, LogSlot slot, Entry entry) {
         Entry before = chosen.putIfAbsent(slot, entry);
         findings.require(
                 before == null || before.equals(entry),
                 Rule.ONE_DECISION,
                 node + " has " + entry + " in slot " + slot + ", where " + before + " stands");
-        if (before == null && chosen.firstKey().equals(Slot.FIRST)) {
+        if (before == null && chosen.firstKey().equals(LogSlot.FIRST)) {
             while (chosen.containsKey(states.lastKey().next())) {
                 apply(states.lastKey().next());
             }
         }
     }
 
-    private void apply(Slot slot) {
+    private void apply(LogSlot slot) {
         Entry entry = Objects.requireNonNull(chosen.get(slot));
         if (entry instanceof Entry.Command command && counts(slot, entry.id())) {
             try {
@@ -177,7 +177,7 @@ final class Chronicle {
     }
 
     /** A proposal counts once, and within so many slots of its birth. */
-    private boolean counts(Slot slot, ProposalId id) {
+    private boolean counts(LogSlot slot, ProposalId id) {
         boolean inTime =
                 id.bornAfter().isBefore(slot)
                         && !id.bornAfter().plus(ProposalId.WINDOW_SLOTS).isBefore(slot);
@@ -235,10 +235,10 @@ final class Chronicle {
 
     /** A node goes by this from now on. */
     void published(NodeId node, AgreedState state) {
-        Slot before = reached.getOrDefault(node, Slot.ZERO);
+        LogSlot before = reached.getOrDefault(node, LogSlot.ZERO);
         byte[] bytes = AgreedCodec.encode(state);
-        Slot slot = null;
-        for (Map.Entry<Slot, AgreedState> one : states.tailMap(before).entrySet()) {
+        LogSlot slot = null;
+        for (Map.Entry<LogSlot, AgreedState> one : states.tailMap(before).entrySet()) {
             if (one.getValue().equals(state) && isSame(one.getValue(), bytes)) {
                 slot = one.getKey();
                 break;

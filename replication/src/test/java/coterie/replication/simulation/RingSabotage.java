@@ -1,6 +1,6 @@
 package coterie.replication.simulation;
 
-import coterie.consensus.Slot;
+import coterie.consensus.LogSlot;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.message.Consensus;
 import coterie.replication.message.Gossip;
@@ -58,7 +58,7 @@ final class RingSabotage {
                                 report.number(),
                                 true,
                                 Epoch.FIRST,
-                                Slot.FIRST,
+                                LogSlot.FIRST,
                                 TransferStatus.idle(report.epoch())));
                 yield report;
             }

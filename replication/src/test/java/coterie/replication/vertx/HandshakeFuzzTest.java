@@ -45,7 +45,7 @@ class HandshakeFuzzTest {
         List<Buffer> sound =
                 List.of(
                         of(Fixture.N2).hello(0),
-                        Question.ask(new byte[9]),
+                        StrangerFrame.ask(new byte[9]),
                         HandshakeFrame.refusal(RefusalReason.OTHER, "no"));
         Fuzz.bytes(
                 Gen.oneOf(sound).map(Buffer::getBytes),

@@ -311,7 +311,7 @@ class HandshakeTest {
 
     @Test
     void readsAQuestionInsteadOfAHelloAndNoneThatIsCut() throws Exception {
-        byte[] ask = withoutLength(Question.ask(new byte[] {1, 2}).getBytes());
+        byte[] ask = withoutLength(StrangerFrame.ask(new byte[] {1, 2}).getBytes());
         assertThat(judge(ask))
                 .isEqualTo(
                         new Handshake.Asked(
@@ -330,7 +330,7 @@ class HandshakeTest {
 
     @Test
     void takesNoQuestionForAWelcome() {
-        byte[] ask = withoutLength(Question.ask(new byte[] {1, 2}).getBytes());
+        byte[] ask = withoutLength(StrangerFrame.ask(new byte[] {1, 2}).getBytes());
         assertThatThrownBy(() ->
                         RawPeer.handshake(fixture.settings(N1)).answer(N2, ask, 0, ask.length))
                 .isInstanceOf(MalformedException.class)

@@ -207,13 +207,13 @@ class HostilePeerTest {
     private RawPeer asking() throws Exception {
         node.answerStrangersBy((_, _, answer) -> asked.add(answer));
         RawPeer stranger = new RawPeer(fixture.address(N1));
-        stranger.write(Question.ask(new byte[] {1}).getBytes());
+        stranger.write(StrangerFrame.ask(new byte[] {1}).getBytes());
         return stranger;
     }
 
     private void assertRefused(RawPeer stranger, RefusalReason reason) throws Exception {
         byte[] answer = stranger.readFrame();
-        assertThat(Question.readReply(answer, 0, answer.length).refusal())
+        assertThat(StrangerFrame.readReply(answer, 0, answer.length).refusal())
                 .satisfies(refusal -> assertThat(refusal.reason()).isEqualTo(reason));
         assertThat(stranger.isClosedByPeer()).isTrue();
         assertThat(node.statistics().refusedHandshakes()).containsEntry(reason, 1L);
@@ -223,7 +223,7 @@ class HostilePeerTest {
     void takesOneQuestionOnAConnectionAndNothingElse() throws Exception {
         try (RawPeer stranger = asking()) {
             Consumer<byte[]> answer = Recorder.await(asked);
-            stranger.write(Question.ask(new byte[] {2}).getBytes());
+            stranger.write(StrangerFrame.ask(new byte[] {2}).getBytes());
             assertRefused(stranger, RefusalReason.MALFORMED);
             answer.accept(new byte[1]);
         }
@@ -270,7 +270,7 @@ class HostilePeerTest {
     void takesNoQuestionAndNoSecondHelloFromAGreetedPeer() throws Exception {
         node.answerStrangersBy((_, _, answer) -> asked.add(answer));
         try (RawPeer peer = greeted()) {
-            peer.write(Question.ask(new byte[32]).getBytes());
+            peer.write(StrangerFrame.ask(new byte[32]).getBytes());
             assertThat(peer.isClosedByPeer()).isTrue();
         }
         try (RawPeer peer = greeted()) {

@@ -181,13 +181,13 @@ class StrangerCallTest {
     void takesTheFirstAnswerOnly() throws Exception {
         member(Fixture.LIMITS);
         try (RawPeer stranger = RawPeer.withLittleRoom(fixture.address(N1))) {
-            stranger.write(Question.ask("which?".getBytes(UTF_8)).getBytes());
+            stranger.write(StrangerFrame.ask("which?".getBytes(UTF_8)).getBytes());
             Heard question = Recorder.await(heard);
             byte[] first = new byte[StrangerListener.MAX_ANSWER_BYTES];
             question.answer().accept(first);
             question.answer().accept("second".getBytes(UTF_8));
             assertThat(stranger.readAll())
-                    .isEqualTo(Question.answer(ProtocolVersion.CURRENT, first).getBytes());
+                    .isEqualTo(StrangerFrame.answer(ProtocolVersion.CURRENT, first).getBytes());
         }
     }
 
@@ -222,7 +222,7 @@ class StrangerCallTest {
         // The places are free again, those of the answered and those of whoever hung up.
         for (int i = 0; i < OpenQuestions.MOST; i++) {
             try (RawPeer hangsUp = new RawPeer(fixture.address(N1))) {
-                hangsUp.write(Question.ask(new byte[1]).getBytes());
+                hangsUp.write(StrangerFrame.ask(new byte[1]).getBytes());
                 Recorder.await(heard);
             }
         }
@@ -243,7 +243,7 @@ class StrangerCallTest {
     void stopsWritingToOneThatDoesNotRead() throws Exception {
         PeerTransport member = member(answeringWithin(Duration.ofMillis(200)));
         try (RawPeer deaf = RawPeer.withLittleRoom(fixture.address(N1))) {
-            deaf.write(Question.ask(new byte[1]).getBytes());
+            deaf.write(StrangerFrame.ask(new byte[1]).getBytes());
             Recorder.await(heard).answer().accept(new byte[StrangerListener.MAX_ANSWER_BYTES]);
             Fixture.until(() -> refusals(member, RefusalReason.NO_ANSWER) == 1);
             assertThat(deaf.isClosedByPeer()).isTrue();

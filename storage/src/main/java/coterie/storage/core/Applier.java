@@ -73,7 +73,7 @@ final class Applier {
         ledger = committed;
         side = null;
         List<Applied> applied = new ArrayList<>(taken.size());
-        try (Snapshot snapshot = tables.writing().renew()) {
+        try (ReadView snapshot = tables.writing().renew()) {
             for (Work work : taken) {
                 switch (work) {
                     case PendingOwed owed -> side(snapshot).apply(owed.change(), owed.durable());
@@ -96,7 +96,7 @@ final class Applier {
     /** What there is room for. */
     record Leave(boolean forWrites, boolean forDeletes) {}
 
-    private SideTransaction side(Snapshot snapshot) {
+    private SideTransaction side(ReadView snapshot) {
         SideTransaction present = side;
         if (present == null) {
             present =
@@ -117,7 +117,7 @@ final class Applier {
     }
 
     /** Decides on all steps first: nothing is changed where one of them is refused. */
-    private void apply(Pending pending, boolean hasRoom, Snapshot snapshot, List<Applied> applied) {
+    private void apply(Pending pending, boolean hasRoom, ReadView snapshot, List<Applied> applied) {
         List<Step> steps = pending.steps();
         List<Decision> decisions = new ArrayList<>(steps.size());
         UpdateOutcome refused = decide(steps, hasRoom, snapshot, decisions);
@@ -132,7 +132,7 @@ final class Applier {
         }
     }
 
-    private <A> Applied apply(PendingCells<A> pending, boolean hasRoom, Snapshot snapshot) {
+    private <A> Applied apply(PendingCells<A> pending, boolean hasRoom, ReadView snapshot) {
         CellListener<A> listener = pending.listener();
         if (!listener.isStillWanted()) {
             return new Applied.Ended(listener::failed, new UpdateOutcome.Rejected(Cause.EXPIRED));
@@ -151,7 +151,7 @@ final class Applier {
 
     /** Returns why nothing is to be changed, or null. */
     private @Nullable UpdateOutcome decide(
-            List<Step> steps, boolean hasRoom, Snapshot snapshot, List<Decision> decisions) {
+            List<Step> steps, boolean hasRoom, ReadView snapshot, List<Decision> decisions) {
         StoredRecord written = null;
         for (Step step : steps) {
             if (!step.listener().isStillWanted()) {
@@ -186,7 +186,7 @@ final class Applier {
         return null;
     }
 
-    private @Nullable Decision decide(Slot slot, Update update, Snapshot snapshot) {
+    private @Nullable Decision decide(Slot slot, Update update, ReadView snapshot) {
         if (update instanceof CoordinatedWrite) {
             dots.settle();
         }
@@ -196,7 +196,7 @@ final class Applier {
         };
     }
 
-    private Decision decide(Key key, Update update, Snapshot snapshot) {
+    private Decision decide(Key key, Update update, ReadView snapshot) {
         byte[] recordKey = KeyCodec.recordKey(partitioner.of(key), key);
         Held held = held(recordKey, snapshot);
         Change change = update.apply(held, dots);
@@ -214,20 +214,20 @@ final class Applier {
         };
     }
 
-    private void remove(Key key, byte[] recordKey, Held held, Snapshot snapshot) {
+    private void remove(Key key, byte[] recordKey, Held held, ReadView snapshot) {
         overlay.put(
                 new Overlay.Entry(
                         key, recordKey, listingKey(key), null, Overlay.Before.of(key, held)));
         side(snapshot).unlist(recordKey);
     }
 
-    private Held held(byte[] recordKey, Snapshot snapshot) {
+    private Held held(byte[] recordKey, ReadView snapshot) {
         Held applied = overlay.get(recordKey);
         Held synced = applied != null ? applied : above.get(recordKey);
         return synced != null ? synced : snapshot.record(recordKey);
     }
 
-    private void put(Key key, byte[] recordKey, StoredRecord record, Held held, Snapshot snapshot) {
+    private void put(Key key, byte[] recordKey, StoredRecord record, Held held, ReadView snapshot) {
         byte @Nullable [] listingKey = held instanceof Held.Found ? null : listingKey(key);
         overlay.put(
                 new Overlay.Entry(

@@ -77,7 +77,7 @@ final class BackgroundReader {
 
     private <T> T beside(Function<Rows, T> read) {
         Above above = layers.synced();
-        try (Snapshot view = tables.background().renew()) {
+        try (ReadView view = tables.background().renew()) {
             return read.apply(new LayeredRows(above, view));
         }
     }
@@ -116,7 +116,7 @@ final class BackgroundReader {
         int examined = 0;
         long bytes = 0;
         byte[] last = null;
-        try (Snapshot view = tables.background().renew();
+        try (ReadView view = tables.background().renew();
                 Walk walk =
                         new Walk(
                                 view.cursor(Table.LISTING),

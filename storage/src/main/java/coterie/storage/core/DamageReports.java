@@ -27,7 +27,7 @@ final class DamageReports {
     void drain(TreeUpkeep upkeep) {
         for (byte[] next = keys.poll(); next != null; next = keys.poll()) {
             try {
-                upkeep.damaged(Snapshot.keyOf(next));
+                upkeep.damaged(ReadView.keyOf(next));
             } catch (MalformedException e) {
                 throw new IllegalStateException("a record was read under no key", e);
             }

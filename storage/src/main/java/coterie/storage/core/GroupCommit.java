@@ -38,7 +38,7 @@ final class GroupCommit {
         this.dots = dots;
         this.trees = trees;
         this.host = host;
-        try (Snapshot view = tables.writing().renew()) {
+        try (ReadView view = tables.writing().renew()) {
             ledger = Ledger.load(view);
         }
     }
@@ -93,7 +93,7 @@ final class GroupCommit {
 
     private void sum(@Nullable Changes changes) {
         if (changes != null) {
-            try (Snapshot beneath = tables.writing().renew()) {
+            try (ReadView beneath = tables.writing().renew()) {
                 ledger = ledger.after(changes, new LayeredRows(layers.synced(), beneath));
             }
         }

@@ -64,8 +64,8 @@ final class InlineReader {
         return inView(view -> view.record(recordKey));
     }
 
-    private <T> @Nullable T inView(Function<Snapshot, T> read) {
-        try (Snapshot view = tables.inline().renew()) {
+    private <T> @Nullable T inView(Function<ReadView, T> read) {
+        try (ReadView view = tables.inline().renew()) {
             return read.apply(view);
         } catch (ClosedStoreException e) {
             return null;

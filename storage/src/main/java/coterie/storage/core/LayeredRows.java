@@ -12,12 +12,12 @@ import org.jspecify.annotations.Nullable;
 final class LayeredRows implements Rows {
 
     private final Above above;
-    private final Snapshot beneath;
+    private final ReadView beneath;
 
     /**
      * @param above taken before the view was
      */
-    LayeredRows(Above above, Snapshot beneath) {
+    LayeredRows(Above above, ReadView beneath) {
         this.above = above;
         this.beneath = beneath;
     }

@@ -26,13 +26,13 @@ final class PartitionScan {
      *
      * @param above what lies over the records of LMDB, taken before
      */
-    Scan.Page read(Scan scan, Snapshot snapshot, Above above) {
+    Scan.Page read(Scan scan, ReadView snapshot, Above above) {
         Key after = scan.after();
         byte[] from = after == null ? startOf(scan) : KeyCodec.recordKey(scan.partition(), after);
         long lastHash = scan.range() == null ? -1L : scan.range().last();
         List<Scan.Entry> entries = new ArrayList<>();
         long bytes = 0;
-        try (Snapshot view = snapshot.renew();
+        try (ReadView view = snapshot.renew();
                 Walk walk =
                         new Walk(
                                 view.cursor(Table.RECORDS),
@@ -55,7 +55,7 @@ final class PartitionScan {
         return new Scan.Page(entries, null);
     }
 
-    private Scan.@Nullable Entry entry(Walk walk, Snapshot view) {
+    private Scan.@Nullable Entry entry(Walk walk, ReadView view) {
         Overlay.Entry overlaid = walk.overlaid();
         if (overlaid != null) {
             return overlaid.image() == null
@@ -64,7 +64,7 @@ final class PartitionScan {
         }
         try {
             return new Scan.Entry(
-                    Snapshot.keyOf(walk.key()), view.decode(walk.key(), walk.stored()));
+                    ReadView.keyOf(walk.key()), view.decode(walk.key(), walk.stored()));
         } catch (MalformedException e) {
             tables.damaged().increment();
             return null;

@@ -75,7 +75,7 @@ final class Recovery {
     }
 
     private boolean hasCells() {
-        try (Snapshot view = tables.writing().renew()) {
+        try (ReadView view = tables.writing().renew()) {
             return partitioner.all().stream()
                     .anyMatch(one -> view.get(Table.CELLS, CellRows.ownKey(one)) != null);
         }
@@ -87,7 +87,7 @@ final class Recovery {
      */
     private ShardState anew(@Nullable ShardState last) {
         long above;
-        try (Snapshot view = tables.writing().renew()) {
+        try (ReadView view = tables.writing().renew()) {
             above = SideReader.greatestNumber(view);
         }
         if (last != null) {

@@ -26,38 +26,38 @@ final class Tables {
 
     private final SortedTables sorted;
     private final System.Logger log;
-    private final Snapshot inline;
-    private final Snapshot background;
-    private final Snapshot writing;
+    private final ReadView inline;
+    private final ReadView background;
+    private final ReadView writing;
     private final LongAdder damaged = new LongAdder();
     private final DamageReports reports = new DamageReports();
 
     Tables(SortedTables sorted, System.Logger log) {
         this.sorted = sorted;
         this.log = log;
-        inline = new Snapshot(this, sorted.view(Reader.MAILBOX));
-        background = new Snapshot(this, sorted.view(Reader.BACKGROUND));
-        writing = new Snapshot(this, sorted.view(Reader.WRITER));
+        inline = new ReadView(this, sorted.view(Reader.MAILBOX));
+        background = new ReadView(this, sorted.view(Reader.BACKGROUND));
+        writing = new ReadView(this, sorted.view(Reader.WRITER));
     }
 
     /** For reads of single keys. */
-    Snapshot inline() {
+    ReadView inline() {
         return inline;
     }
 
     /** For scans and listings. */
-    Snapshot background() {
+    ReadView background() {
         return background;
     }
 
     /** For the writer. */
-    Snapshot writing() {
+    ReadView writing() {
         return writing;
     }
 
     /** The stored state, or null if there is none or it is damaged. */
     @Nullable ShardState readState() {
-        try (Snapshot view = writing.renew()) {
+        try (ReadView view = writing.renew()) {
             ByteBuffer bytes = view.get(Table.SHARD, STATE_KEY);
             return bytes == null ? null : ShardState.decode(bytes);
         } catch (MalformedException _) {
@@ -69,7 +69,7 @@ final class Tables {
     /** The rows of the trees, as the last clean shutdown stored them. */
     SortedMap<byte[], ByteBuffer> readTrees() {
         SortedMap<byte[], ByteBuffer> rows = new TreeMap<>(Arrays::compareUnsigned);
-        try (Snapshot view = writing.renew()) {
+        try (ReadView view = writing.renew()) {
             view.walk(
                     Table.TREES,
                     new byte[] {0},
@@ -132,7 +132,7 @@ final class Tables {
 
     /** The last group of which they may hold a part without the rest, or 0. */
     long readUnfinished() {
-        try (Snapshot view = writing.renew()) {
+        try (ReadView view = writing.renew()) {
             ByteBuffer bytes = view.get(Table.SHARD, UNFINISHED_KEY);
             return bytes == null || bytes.remaining() < Long.BYTES
                     ? 0

@@ -5,25 +5,25 @@ package coterie.consensus;
  *
  * @param number 0 or more
  */
-public record Slot(long number) implements Comparable<Slot> {
+public record LogSlot(long number) implements Comparable<LogSlot> {
 
     /** Where the founding state stands. */
-    public static final Slot ZERO = new Slot(0);
+    public static final LogSlot ZERO = new LogSlot(0);
 
     /** Where the first entry stands: the one that admits the founders. */
-    public static final Slot FIRST = new Slot(1);
+    public static final LogSlot FIRST = new LogSlot(1);
 
     /**
      * @throws IllegalArgumentException where the number is below 0
      */
-    public Slot {
+    public LogSlot {
         if (number < 0) {
             throw new IllegalArgumentException("slot " + number + " is below 0");
         }
     }
 
     /** The slot after this one. */
-    public Slot next() {
+    public LogSlot next() {
         return plus(1);
     }
 
@@ -32,18 +32,18 @@ public record Slot(long number) implements Comparable<Slot> {
      *
      * @throws ArithmeticException past the last number
      */
-    public Slot plus(long slots) {
-        return new Slot(Math.addExact(number, slots));
+    public LogSlot plus(long slots) {
+        return new LogSlot(Math.addExact(number, slots));
     }
 
     /** Whether this slot is before the other. */
-    public boolean isBefore(Slot other) {
+    public boolean isBefore(LogSlot other) {
         return number < other.number;
     }
 
     /** Orders the earlier first. */
     @Override
-    public int compareTo(Slot other) {
+    public int compareTo(LogSlot other) {
         return Long.compare(number, other.number);
     }
 

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * The bytes of the one exchange that a stranger may have with a member: a question instead of a
  * hello, and an answer instead of a welcome. What they mean is not known here.
  */
-final class Question {
+final class StrangerFrame {
 
     /** What a frame has besides the bytes that it brings: its beginning, and their length. */
     private static final int MARGIN_BYTES = 16;
@@ -24,7 +24,7 @@ final class Question {
     /** The longest frame with an answer, in bytes. */
     static final int ANSWER_LIMIT_BYTES = MAX_ANSWER_BYTES + MARGIN_BYTES;
 
-    private Question() {}
+    private StrangerFrame() {}
 
     static Buffer ask(byte[] question) {
         return framed(HandshakeFrame.ASK, ProtocolVersion.CURRENT, question);

@@ -14,12 +14,12 @@ import org.jspecify.annotations.Nullable;
  * A view of the last commit that is opened again and again by one reader, with records decoded, and
  * damaged ones counted.
  */
-final class Snapshot implements AutoCloseable, Rows {
+final class ReadView implements AutoCloseable, Rows {
 
     private final Tables tables;
     private final SortedTables.View view;
 
-    Snapshot(Tables tables, SortedTables.View view) {
+    ReadView(Tables tables, SortedTables.View view) {
         this.tables = tables;
         this.view = view;
     }
@@ -29,7 +29,7 @@ final class Snapshot implements AutoCloseable, Rows {
      *
      * @throws ClosedStoreException if the store has been closed
      */
-    Snapshot renew() {
+    ReadView renew() {
         view.open();
         return this;
     }

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * answer is an {@link #attempt}. What a shard does on its own account is another matter: there an
  * exception means a state gone wrong, and ends the node.
  */
-final class Exchange implements Completable<Void> {
+final class HttpExchange implements Completable<Void> {
 
     /** Shorter answers are never refused: the refusal would take as much. */
     private static final int SMALL_ANSWER_BYTES = 1_024;
@@ -60,7 +60,8 @@ final class Exchange implements Completable<Void> {
     private boolean hasTag;
     private long leavingBytes;
 
-    Exchange(HttpServerRequest request, ApiOperation operation, RequestReport.Audience audience) {
+    HttpExchange(
+            HttpServerRequest request, ApiOperation operation, RequestReport.Audience audience) {
         this.request = request;
         this.response = request.response();
         this.context = ((HttpServerRequestInternal) request).context();
@@ -186,7 +187,7 @@ final class Exchange implements Completable<Void> {
         return response.ended() || response.closed();
     }
 
-    Exchange header(CharSequence name, CharSequence value) {
+    HttpExchange header(CharSequence name, CharSequence value) {
         response.headers().set(name, value);
         return this;
     }
@@ -196,7 +197,7 @@ final class Exchange implements Completable<Void> {
      * tag each time, so that what it serves is as fresh and rests on as many replicas as was asked
      * for. Nothing else is kept by anybody.
      */
-    Exchange tag(String tag) {
+    HttpExchange tag(String tag) {
         hasTag = true;
         return header(HttpHeaders.ETAG, tag);
     }
