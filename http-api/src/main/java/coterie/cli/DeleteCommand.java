@@ -23,6 +23,8 @@ final class DeleteCommand implements Subcommand {
 
     @Mixin private final StrongOptions.Condition condition = new StrongOptions.Condition();
 
+    @Mixin private final StrongOptions.Fence fence = new StrongOptions.Fence();
+
     @Mixin private final KeyParameters place = new KeyParameters();
 
     @Override
@@ -30,6 +32,7 @@ final class DeleteCommand implements Subcommand {
         Map<String, String> headers = consistency.headers(acknowledgements);
         KeySpace space = strong.space();
         condition.addTo(headers, space);
+        fence.addTo(headers);
         client.client().request("DELETE", place.path(space), headers, null).successful();
         return 0;
     }

@@ -34,12 +34,15 @@ final class GetCommand implements Subcommand {
 
     @Mixin private final StrongOptions strong = new StrongOptions();
 
+    @Mixin private final StrongOptions.Fence fence = new StrongOptions.Fence();
+
     @Mixin private final KeyParameters place = new KeyParameters();
 
     @Override
     public Integer call() {
         Map<String, String> headers = consistency.headers(replies);
         KeySpace space = strong.space();
+        fence.addTo(headers);
         if (json && space == KeySpace.ORDINARY) {
             headers.put("Accept", ApiClient.OBJECT_DOCUMENT);
         }

@@ -115,8 +115,10 @@ final class GuardedCommand {
         }
     }
 
+    /** The command may have ended by now, and what it left behind have started more. */
     private void kill() {
         handles().forEach(terminated::add);
+        terminated.addAll(terminated.stream().flatMap(ProcessHandle::descendants).toList());
         terminated.forEach(ProcessHandle::destroyForcibly);
     }
 

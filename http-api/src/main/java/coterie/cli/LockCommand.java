@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -77,10 +78,19 @@ final class LockCommand implements Subcommand {
                         time("--wait", patience));
         ProcessBuilder builder = new ProcessBuilder(guarded).inheritIO();
         builder.environment().put("COTERIE_FENCE", name + "=" + lock.token());
+        restoreLocale(builder.environment());
         try {
             return GuardedCommand.run(builder, lock);
         } catch (IOException e) {
             throw wrong(String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    /** The launcher sets LC_ALL for Java's sake, and the command is to have its caller's. */
+    private static void restoreLocale(Map<String, String> environment) {
+        String callers = environment.remove("CALLERS_LC_ALL");
+        if (callers != null) {
+            environment.compute("LC_ALL", (_, _) -> callers.isEmpty() ? null : callers);
         }
     }
 

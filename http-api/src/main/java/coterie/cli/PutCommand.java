@@ -49,6 +49,8 @@ final class PutCommand implements Subcommand {
 
     @Mixin private final StrongOptions.Condition condition = new StrongOptions.Condition();
 
+    @Mixin private final StrongOptions.Fence fence = new StrongOptions.Fence();
+
     @Mixin private final KeyParameters place = new KeyParameters();
 
     @Parameters(
@@ -71,6 +73,7 @@ final class PutCommand implements Subcommand {
         headers.put("Content-Type", type);
         KeySpace space = strong.space();
         condition.addTo(headers, space);
+        fence.addTo(headers);
         client.client().request("PUT", place.path(space), headers, bytes()).successful();
         return 0;
     }

@@ -39,6 +39,20 @@ final class StrongOptions {
         return KeySpace.STRONG;
     }
 
+    /** The token of the lock that guards a strong key. */
+    static final class Fence {
+
+        @Option(
+                names = "--fence",
+                paramLabel = "NAME=TOKEN",
+                description = "a lock's token, as 'coterie lock' gives it in COTERIE_FENCE")
+        private @Nullable String token;
+
+        void addTo(Map<String, String> headers) {
+            ClientOptions.Consistency.put(headers, "Coterie-Fence", token);
+        }
+    }
+
     /** What must hold for a write to a strong key to take effect. */
     static final class Condition {
 

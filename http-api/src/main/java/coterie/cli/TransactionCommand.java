@@ -47,11 +47,7 @@ final class TransactionCommand implements Subcommand {
                     "under which it takes effect once, for 10 minutes (default: a random one)")
     private @Nullable String id;
 
-    @Option(
-            names = "--fence",
-            paramLabel = "NAME=TOKEN",
-            description = "a lock's token, as 'coterie lock' gives it in COTERIE_FENCE")
-    private @Nullable String fence;
+    @Mixin private final StrongOptions.Fence fence = new StrongOptions.Fence();
 
     @Option(
             names = "--timeout-ms",
@@ -70,7 +66,7 @@ final class TransactionCommand implements Subcommand {
         String name = id == null ? UUID.randomUUID().toString() : id;
         String target = "/v1/transactions/" + KeyParameters.encoded(name);
         Map<String, String> headers = new HashMap<>(Map.of("Content-Type", "application/json"));
-        ClientOptions.Consistency.put(headers, "Coterie-Fence", fence);
+        fence.addTo(headers);
         ClientOptions.Consistency.put(headers, "Coterie-Timeout-Ms", timeoutMs);
         ApiClient api = client.client();
         byte[] body = body();

@@ -56,6 +56,10 @@ final class Allowance {
         take(-amount);
     }
 
+    long limit() {
+        return limit;
+    }
+
     long used() {
         return used.get();
     }

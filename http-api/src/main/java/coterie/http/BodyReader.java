@@ -67,10 +67,12 @@ final class BodyReader {
     static void hold(HttpExchange exchange, int limitBytes, BiConsumer<byte[], BodyReader> whole) {
         // The consumer needs the reader itself, to give the body's bytes back to the budget.
         BodyReader[] reader = new BodyReader[1];
+        // A body for which there is never room is too large, and not worth sending again.
+        long room = exchange.client().share().bytesIn().limit();
         reader[0] =
                 new BodyReader(
                         exchange,
-                        limitBytes,
+                        (int) Math.min(limitBytes, room),
                         body -> {
                             try {
                                 whole.accept(body, reader[0]);

@@ -185,6 +185,7 @@ final class KeyRoutes {
     }
 
     private RequestHeaders headers(HttpExchange exchange, Key key, RequestKind kind) {
+        StrongHeaders.refuseFence(exchange.headers());
         RequestHeaders asked =
                 RequestHeaders.read(
                         exchange.headers(),

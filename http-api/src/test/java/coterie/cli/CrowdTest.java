@@ -38,6 +38,7 @@ class CrowdTest {
         kinds.put("large slow bodies", HEAD + "Content-Length: 1000000\r\n\r\nx");
         kinds.put("oversized", HEAD + "Content-Length: 99999999\r\n\r\nx");
         kinds.put("smuggling", HEAD + "Content-Length: 5\r\nTransfer-Encoding: chunked\r\n\r\n");
+        kinds.put("half-closed", HEAD + "Content-Length: 100\r\n\r\nx");
         kinds.put("far ahead", "GET /v1/kv/b/k HTTP/1.1\r\nHost: x\r\n\r\n".repeat(40));
         try (ProcessCluster cluster = new ProcessCluster(folder, 1).startAll()) {
             NodeUnderTest node = Objects.requireNonNull(cluster.process(0));
@@ -57,6 +58,9 @@ class CrowdTest {
                                         0));
                         crowd.getLast().setSoLinger(true, 0);
                         crowd.getLast().getOutputStream().write(kind.getValue().getBytes(UTF_8));
+                        if (kind.getKey().equals("half-closed")) {
+                            crowd.getLast().shutdownOutput();
+                        }
                     }
                     long among = medianMicros(cluster);
                     NodeUnderTest.Footprint held = node.footprint();

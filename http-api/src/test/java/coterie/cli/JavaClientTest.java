@@ -110,6 +110,29 @@ class JavaClientTest {
                 .join();
         assertThatThrownBy(first.fenced().strongBucket("bank", Codec.TEXT).put("k", "old")::join)
                 .hasMessageContaining("fenced");
+        assertThat(
+                        cluster.run(
+                                        0,
+                                        "put",
+                                        "bank",
+                                        "k",
+                                        "old",
+                                        "--strong",
+                                        "--fence",
+                                        "audit=" + first.token())
+                                .err())
+                .contains("fenced");
+        assertThat(
+                        cluster.run(
+                                        0,
+                                        "get",
+                                        "bank",
+                                        "k",
+                                        "--strong",
+                                        "--fence",
+                                        "audit=" + first.token())
+                                .err())
+                .contains("fenced");
     }
 
     @Test

@@ -110,6 +110,25 @@ class LauncherTest {
     }
 
     @Test
+    void aCommandUnderALockKeepsItsCallersLocale() throws Exception {
+        LocalCluster cluster = cluster();
+        try {
+            String lock =
+                    "\"$0\" lock l --url "
+                            + cluster.urls().getFirst()
+                            + " -- sh -c 'echo ${LC_ALL-none}'";
+            assertThat(
+                            shell(
+                                    SCRIPT,
+                                    thisBuild(""),
+                                    "LC_ALL=POSIX " + lock + "; unset LC_ALL; " + lock))
+                    .isEqualTo(new Ended(0, "POSIX\nnone\n", ""));
+        } finally {
+            cluster.stop();
+        }
+    }
+
+    @Test
     void aHostMayHaveAnUnderscoreInItsName() throws Exception {
         Path hosts = Files.writeString(folder.resolve("hosts"), "127.0.0.1 app_coterie_1\n");
         LocalCluster cluster = cluster();

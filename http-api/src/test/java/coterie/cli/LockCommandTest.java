@@ -13,6 +13,7 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -121,6 +122,26 @@ class LockCommandTest {
         assertThat(ended.status()).isEqualTo(128 + 9);
         assertThat(ended.err()).startsWith("lost: ").contains("not-ready: stopping");
         assertThat(requests).noneMatch(request -> request.startsWith("DELETE"));
+    }
+
+    @Test
+    void whatAnOrphanOfTheCommandStartsIsKilledToo() throws IOException {
+        answers.put("POST", "200 {'token':1,'ttl':'3s'}");
+        answers.put("PUT", "503 {'type':'urn:coterie:problem:not-ready','detail':'stopping'}");
+        String orphan = "trap : TERM; while :; do sleep 100 & echo $! > \"$0\"; wait; done";
+
+        againstMock(
+                "--ttl 3s",
+                "/bin/sh",
+                "-c",
+                "sh -c \"$1\" \"$0\"; true",
+                file().toString(),
+                orphan);
+
+        long last = Long.parseLong(Files.readString(file()).strip());
+        ProcessHandle.of(last)
+                .ifPresent(
+                        sleep -> assertThat(sleep.onExit()).succeedsWithin(Duration.ofSeconds(20)));
     }
 
     @Test

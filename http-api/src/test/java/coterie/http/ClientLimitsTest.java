@@ -40,6 +40,17 @@ class ClientLimitsTest {
     }
 
     @Test
+    void aTransactionForWhichThereIsNeverRoomIsTooLargeAndNotToBeSentAgain() {
+        try (ApiServer api = with(Setting.LIMITS_BYTES, "1MiB")) {
+            assertProblem(
+                    api.put("/v1/transactions/t", " ".repeat(600_000)),
+                    413,
+                    "value-too-large",
+                    "524288");
+        }
+    }
+
+    @Test
     void anAddressHasItsPartOfTheConnectionsAndTheNodeItsLimit() {
         try (ApiServer api = with(Setting.LIMITS_CONNECTIONS, "2");
                 RawClient first = api.client()) {

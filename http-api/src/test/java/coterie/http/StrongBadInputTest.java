@@ -79,6 +79,18 @@ class StrongBadInputTest {
     }
 
     @Test
+    void anOrdinaryKeyRefusesAFenceThatItCouldNotCheck() {
+        for (String method : new String[] {"GET", "PUT", "DELETE"}) {
+            assertProblem(
+                    api.send(method, "/v1/kv/b/k", "", "Coterie-Fence: audit=1"),
+                    400,
+                    "bad-request",
+                    "Coterie-Fence",
+                    "strong key");
+        }
+    }
+
+    @Test
     void headersOfOrdinaryKeysAreRefusedByName() {
         for (String header :
                 new String[] {
