@@ -49,6 +49,8 @@ public final class RingDuties {
     private final LeaseGiver giver;
     private final ChangeDriver driver;
     private final Map<NodeId, Long> unreachableSince = new TreeMap<>();
+    private final Map<NodeId, Long> reportedNanos = new TreeMap<>();
+    private final long latelyNanos;
     private final VoterUpkeep.Outlook outlook = new MembersInReach();
     private boolean isProposing;
     private long votersProposedNanos;
@@ -72,6 +74,7 @@ public final class RingDuties {
         this.port = port;
         this.environment = environment;
         this.mostVoters = settings.voters();
+        this.latelyNanos = 2 * term.renewalNanos();
         this.lease = new Lease(term, nowNanos);
         this.renewal = new LeaseRenewal(term, lease, environment.random());
         CopiesToMake toMake = new CopiesToMake();
@@ -158,6 +161,8 @@ public final class RingDuties {
                 }
             }
             long nowNanos = environment.nanos();
+            reportedNanos.keySet().removeAll(unreachableSince.keySet());
+            reportedNanos.values().removeIf(reported -> nowNanos - reported > latelyNanos);
             SortedMap<NodeId, Long> silent = new TreeMap<>();
             unreachableSince.forEach((member, since) -> silent.put(member, nowNanos - since));
             silentNanos = silent;
@@ -177,6 +182,10 @@ public final class RingDuties {
                 membership.undertaking() != null || membership.dropping().containsKey(self);
         RingReport report = renewal.due(leader, transfers, isBusy, environment.nanos());
         if (report != null) {
+            if (!agreement.voters().contains(self)) {
+                // The question tells the incarnation under which this node could be given a seat.
+                agreement.catchUp(leader);
+            }
             environment.send(leader, report);
         }
     }
@@ -186,6 +195,7 @@ public final class RingDuties {
         AgreedState state = agreement.state();
         if (state != null && state.membership().states().containsKey(from)) {
             giver.heard(from, report, environment.nanos());
+            reportedNanos.put(from, environment.nanos());
             agreement.confirm();
         }
     }
@@ -273,9 +283,15 @@ public final class RingDuties {
             return !unreachableSince.containsKey(member);
         }
 
+        /**
+         * Only of a member that has reported lately. Any other may have lost its disk since, and a
+         * seat under its old incarnation would be empty.
+         */
         @Override
         public long incarnationOf(NodeId member) {
-            return agreement.incarnationOf(member);
+            return reportedNanos.containsKey(member)
+                    ? agreement.incarnationOf(member)
+                    : Voters.UNKNOWN;
         }
     }
 }

@@ -117,6 +117,12 @@ final class Rehearsal {
         disks.put(node, state);
     }
 
+    /** The node dies, and its agreement is lost. */
+    void wipe(NodeId node) {
+        crash(node);
+        disks.remove(node);
+    }
+
     void crash(NodeId node) {
         lives.remove(node);
     }

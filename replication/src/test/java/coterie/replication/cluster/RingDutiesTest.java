@@ -245,6 +245,27 @@ class RingDutiesTest {
     }
 
     @Test
+    void aMemberThatLostItsDiskIsNeverSeatedUnderItsOldIncarnation() {
+        for (long seed = 1; seed <= 12; seed++) {
+            Rehearsal rehearsal = settled(seed, 4);
+            long old = rehearsal.life(N4).agreement.incarnationOf(N4);
+            rehearsal.wipe(N4);
+            rehearsal.enter(N4, anotherThan(leader(rehearsal)));
+
+            rehearsal.propose(N1, new RingChange.Leave(N3, false));
+
+            Agreement watcher = rehearsal.life(N1).agreement;
+            for (int step = 0; step < 60_000 && !watcher.voters().contains(N4); step++) {
+                rehearsal.run(SECOND / 1_000);
+            }
+            assertThat(watcher.voters().incarnationOf(N4))
+                    .as("seed %d", seed)
+                    .isNotEqualTo(old)
+                    .isEqualTo(rehearsal.life(N4).agreement.incarnationOf(N4));
+        }
+    }
+
+    @Test
     void aLeaderThatStoodStillForAMinuteTakesNoStepThatIsNotDue() {
         Rehearsal rehearsal = settled(11, 5);
         NodeId leader = leader(rehearsal);
