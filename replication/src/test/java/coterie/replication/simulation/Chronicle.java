@@ -161,6 +161,8 @@ final class Chronicle {
                 checkStep(latest, next);
                 boolean isNewEpoch = !next.membership().epoch().equals(latest.membership().epoch());
                 latest = next;
+                // A listener may start a node whose disk has this slot.
+                states.put(slot, next);
                 if (isNewEpoch) {
                     onEpoch.forEach(listener -> listener.accept(next.membership()));
                 }

@@ -25,8 +25,8 @@ class RingChangeSimulationTest {
      */
     private static final List<Long> ONCE_BROKEN =
             List.of(
-                    12L, 131L, 232L, 383L, 415L, 494L, 589L, 691L, 833L, 1129L, 1133L, 1241L, 1313L,
-                    1317L, 1404L, 1615L, 1951L);
+                    12L, 131L, 232L, 383L, 415L, 494L, 589L, 691L, 774L, 833L, 1129L, 1133L, 1241L,
+                    1313L, 1317L, 1404L, 1615L, 1951L);
 
     @Test
     void keepsEveryRuleThroughChangesOfTheRingAndDoesTheSameEachTime() {
