@@ -1,5 +1,9 @@
 package coterie.benchmarks.prices;
 
+import coterie.advice.Wars;
+import java.util.Arrays;
+import java.util.random.RandomGenerator;
+
 /**
  * How long messages took one way, in milliseconds, sorted; the names are those of the WARS model.
  *
@@ -10,10 +14,37 @@ package coterie.benchmarks.prices;
  * @param local a write at the replica that coordinates it, counted from when it is sent to others
  */
 @SuppressWarnings("ArrayRecordComponent") // measurements, compared by nobody
-record OneWay(double[] w, double[] a, double[] r, double[] s, double[] local) {
+record OneWay(double[] w, double[] a, double[] r, double[] s, double[] local)
+        implements Wars.Times {
 
     /** Whether there is something to draw from of each kind. */
     boolean isComplete() {
         return w.length > 0 && a.length > 0 && r.length > 0 && s.length > 0 && local.length > 0;
+    }
+
+    @Override
+    public double[] write(int replicas, RandomGenerator random) {
+        double[] reached = new double[replicas];
+        Arrays.setAll(reached, i -> draw(i == 0 ? local : w, random));
+        return reached;
+    }
+
+    @Override
+    public double acknowledgement(RandomGenerator random) {
+        return draw(a, random);
+    }
+
+    @Override
+    public double read(RandomGenerator random) {
+        return draw(r, random);
+    }
+
+    @Override
+    public double response(RandomGenerator random) {
+        return draw(s, random);
+    }
+
+    private static double draw(double[] from, RandomGenerator random) {
+        return from[random.nextInt(from.length)];
     }
 }

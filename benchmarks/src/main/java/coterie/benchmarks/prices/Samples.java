@@ -27,15 +27,4 @@ final class Samples {
         Arrays.sort(all);
         return all;
     }
-
-    /**
-     * The least that no less than such a share of the sorted values does not exceed; NaN of none.
-     */
-    static double quantile(double[] sorted, double share) {
-        if (sorted.length == 0) {
-            return Double.NaN;
-        }
-        int rank = (int) Math.ceil(share * sorted.length);
-        return sorted[Math.max(0, rank - 1)];
-    }
 }

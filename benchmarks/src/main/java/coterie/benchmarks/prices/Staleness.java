@@ -1,5 +1,6 @@
 package coterie.benchmarks.prices;
 
+import coterie.advice.Wars;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +29,8 @@ record Staleness(Shape shape, OneWay times, List<Series> series) {
      */
     double @Nullable [] predicted(Wars.Model model, Choice choice, long seed) {
         return times.isComplete()
-                ? new Wars(times, new SplittableRandom(seed)).freshFrom(model, choice, DRAWS)
+                ? new Wars(times, new SplittableRandom(seed))
+                        .freshFrom(model, choice.n(), choice.r(), choice.w(), DRAWS)
                 : null;
     }
 

@@ -1,5 +1,6 @@
 package coterie.benchmarks.prices;
 
+import coterie.advice.Wars;
 import coterie.benchmarks.charts.Axis;
 import coterie.benchmarks.charts.Chart;
 import coterie.benchmarks.charts.LineChart;
@@ -42,11 +43,7 @@ final class StalenessCharts {
     }
 
     private Chart chart(Staleness result, Wars.Model model) {
-        String predicted =
-                switch (model) {
-                    case REMOTE -> "PBS";
-                    case COORDINATED -> "PBS, told who coordinates";
-                };
+        String predicted = model == Wars.Model.REMOTE ? "PBS" : "PBS, told who coordinates";
         List<Series> series = new ArrayList<>();
         for (Staleness.Series one : result.series()) {
             series.add(

@@ -1,5 +1,6 @@
 package coterie.benchmarks.prices;
 
+import coterie.advice.Wars;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
@@ -74,7 +75,7 @@ final class StalenessTable {
     }
 
     private static String visible(double @Nullable [] freshFrom) {
-        return freshFrom == null ? "–" : millis(Math.max(0, Samples.quantile(freshFrom, VISIBLE)));
+        return freshFrom == null ? "–" : millis(Math.max(0, Wars.quantile(freshFrom, VISIBLE)));
     }
 
     private static String oneWay(OneWay times) {
@@ -88,7 +89,7 @@ final class StalenessTable {
     }
 
     private static String ends(double[] sorted) {
-        return millis(Samples.quantile(sorted, .5)) + "–" + millis(Samples.quantile(sorted, .999));
+        return millis(Wars.quantile(sorted, .5)) + "–" + millis(Wars.quantile(sorted, .999));
     }
 
     private static String millis(double millis) {

@@ -3,6 +3,7 @@ package coterie.benchmarks.prices;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import coterie.advice.Wars;
 import java.util.SplittableRandom;
 import java.util.stream.DoubleStream;
 import org.junit.jupiter.api.Test;
@@ -21,8 +22,8 @@ class WarsTest {
         OneWay times = new OneWay(writes, others, others, others, AT_ONCE);
         double[] freshFrom =
                 new Wars(times, new SplittableRandom(2))
-                        .freshFrom(Wars.Model.REMOTE, new Choice(3, 1, 1), DRAWS);
-        assertThat(Samples.quantile(freshFrom, .999)).isCloseTo(millis, within(.15 * millis));
+                        .freshFrom(Wars.Model.REMOTE, 3, 1, 1, DRAWS);
+        assertThat(Wars.quantile(freshFrom, .999)).isCloseTo(millis, within(.15 * millis));
     }
 
     @Test
@@ -35,7 +36,8 @@ class WarsTest {
                         new SplittableRandom(3));
         for (Choice choice : Choice.LISTED) {
             if (choice.overlaps()) {
-                double[] freshFrom = wars.freshFrom(Wars.Model.REMOTE, choice, 1000);
+                double[] freshFrom =
+                        wars.freshFrom(Wars.Model.REMOTE, choice.n(), choice.r(), choice.w(), 1000);
                 assertThat(Wars.staleShare(freshFrom, 0)).as("%s", choice).isZero();
             }
         }
@@ -51,11 +53,9 @@ class WarsTest {
                         new double[] {1},
                         new double[] {2});
         Wars wars = new Wars(times, new SplittableRandom(4));
-        assertThat(wars.freshFrom(Wars.Model.COORDINATED, new Choice(3, 1, 1), 10))
-                .containsOnly(10 - 2);
-        assertThat(wars.freshFrom(Wars.Model.COORDINATED, new Choice(3, 1, 2), 10))
-                .containsOnly(10 - 15);
-        assertThat(wars.freshFrom(Wars.Model.COORDINATED, new Choice(3, 2, 1), 100))
+        assertThat(wars.freshFrom(Wars.Model.COORDINATED, 3, 1, 1, 10)).containsOnly(10 - 2);
+        assertThat(wars.freshFrom(Wars.Model.COORDINATED, 3, 1, 2, 10)).containsOnly(10 - 15);
+        assertThat(wars.freshFrom(Wars.Model.COORDINATED, 3, 2, 1, 100))
                 .containsOnly(10 - 2 - 1, 2 - 2 - 1);
     }
 

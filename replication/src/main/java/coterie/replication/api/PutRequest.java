@@ -51,4 +51,9 @@ public record PutRequest(
     public PutRequest having(CausalContext context, @Nullable Long millis) {
         return new PutRequest(key, value, context, millis, n, w, kind, timeoutNanos, trace);
     }
+
+    /** The same write, followed by the trace. */
+    public PutRequest tracedBy(Trace follower) {
+        return new PutRequest(key, value, seen, latestMillis, n, w, kind, timeoutNanos, follower);
+    }
 }

@@ -1,0 +1,144 @@
+package coterie.advice;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What each R and W would give, and the cheapest that is fresh enough.
+ *
+ * @param samples how many writes it rests on
+ * @param settings empty while the samples are fewer than {@code samplesNeeded}
+ * @param cheapest null where there are no settings
+ */
+public record Advice(
+        Wish wish,
+        int samples,
+        int samplesNeeded,
+        List<Setting> settings,
+        @Nullable Setting cheapest) {
+
+    static final int LEAST_SAMPLES = 100;
+
+    /** A sampled share of fewer writes is chance. */
+    private static final int LEAST_CHECKS = 30;
+
+    private static final int DRAWS = 5_000;
+    private static final double P99 = 0.99;
+    private static final double PERCENT = 100;
+
+    /**
+     * What is asked for.
+     *
+     * @param freshPercent of the reads that begin so long after a write shall see it
+     * @param readsPercent of all requests are reads, which weighs the two latencies
+     */
+    public record Wish(int n, long afterMillis, double freshPercent, double readsPercent) {}
+
+    /**
+     * One R and W.
+     *
+     * @param overlaps whether R + W &gt; N
+     * @param check null where too few writes were sampled with this N and W
+     */
+    public record Setting(
+            int r,
+            int w,
+            boolean overlaps,
+            double stalePercent,
+            double readP99Millis,
+            double writeP99Millis,
+            @Nullable Check check) {}
+
+    /** Stale reads right at the acknowledgement: by the model, and as the replicas really were. */
+    public record Check(double predictedPercent, double sampledPercent, int samples) {}
+
+    /** The same samples give the same advice. */
+    public static Advice of(Wish wish, List<Sample> all) {
+        List<Sample> samples =
+                all.stream()
+                        .filter(one -> one.stored().size() > 1 && one.read().size() > 1)
+                        .toList();
+        List<Setting> settings =
+                samples.size() < LEAST_SAMPLES ? List.of() : settings(wish, samples);
+        Setting cheapest =
+                settings.stream()
+                        .filter(setting -> isFreshEnough(setting, wish, samples.size()))
+                        .min(
+                                Comparator.<Setting>comparingDouble(setting -> cost(setting, wish))
+                                        .thenComparingInt(setting -> setting.r() + setting.w()))
+                        .orElse(null);
+        return new Advice(wish, samples.size(), LEAST_SAMPLES, settings, cheapest);
+    }
+
+    private static List<Setting> settings(Wish wish, List<Sample> samples) {
+        int n = wish.n();
+        MeasuredTimes times = new MeasuredTimes(samples);
+        List<Setting> settings = new ArrayList<>();
+        for (int r = 1; r <= n; r++) {
+            double readMillis = times.readMillis(r, P99);
+            for (int w = 1; w <= n; w++) {
+                // All settings meet the same draws, so that no difference between them is chance.
+                double writeMillis = Wars.quantile(wars(times).writeMillis(n, w, DRAWS), P99);
+                double[] freshFrom = freshFrom(times, n, r, w);
+                settings.add(
+                        new Setting(
+                                r,
+                                w,
+                                r + w > n,
+                                percent(Wars.staleShare(freshFrom, (double) wish.afterMillis())),
+                                rounded(readMillis),
+                                rounded(writeMillis),
+                                check(samples, n, r, w)));
+            }
+        }
+        return settings;
+    }
+
+    private static Wars wars(MeasuredTimes times) {
+        return new Wars(times, new SplittableRandom(1));
+    }
+
+    private static double[] freshFrom(MeasuredTimes times, int n, int r, int w) {
+        return r + w > n
+                ? new double[] {0}
+                : wars(times).freshFrom(Wars.Model.ANY_REPLICAS, n, r, w, DRAWS);
+    }
+
+    /** Model and truth come from the same writes, since others may have met another load. */
+    private static @Nullable Check check(List<Sample> samples, int n, int r, int w) {
+        List<Sample> alike =
+                samples.stream()
+                        .filter(one -> one.n() == n && one.w() == w && one.isWhole())
+                        .toList();
+        if (alike.size() < LEAST_CHECKS) {
+            return null;
+        }
+        return new Check(
+                percent(Wars.staleShare(freshFrom(new MeasuredTimes(alike), n, r, w), 0)),
+                percent(alike.stream().mapToDouble(one -> one.staleShare(r)).sum() / alike.size()),
+                alike.size());
+    }
+
+    /** Samples cannot rule out what happens less than once among as many writes. */
+    private static boolean isFreshEnough(Setting setting, Wish wish, int samples) {
+        return setting.overlaps()
+                || Math.max(setting.stalePercent(), PERCENT / samples) + wish.freshPercent()
+                        <= PERCENT;
+    }
+
+    private static double cost(Setting setting, Wish wish) {
+        return wish.readsPercent() * setting.readP99Millis()
+                + (PERCENT - wish.readsPercent()) * setting.writeP99Millis();
+    }
+
+    private static double percent(double share) {
+        return rounded(PERCENT * share);
+    }
+
+    private static double rounded(double number) {
+        return Math.round(100 * number) / 100.0;
+    }
+}

@@ -1,0 +1,133 @@
+package coterie.advice;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import coterie.ring.property.Gen;
+import coterie.ring.property.Property;
+import java.util.Collections;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class AdviceTest {
+
+    /**
+     * The coordinator stores in 1 ms, and the others are heard after 3 and 21 ms. One way takes 1
+     * ms, so they have the write after 2 and 20 ms.
+     */
+    private static Sample sample(int w, int fresh) {
+        return new Sample(
+                3, w, List.of(1_000L, 3_000L, 21_000L), List.of(100L, 2_000L, 2_000L), fresh);
+    }
+
+    private static Advice advice(
+            long afterMillis, double freshPercent, double readsPercent, int samples) {
+        return Advice.of(
+                new Advice.Wish(3, afterMillis, freshPercent, readsPercent),
+                Collections.nCopies(samples, sample(1, 1)));
+    }
+
+    private static Advice.Setting setting(Advice advice, int r, int w) {
+        return advice.settings().stream()
+                .filter(one -> one.r() == r && one.w() == w)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0, 1, 1, 33.3",
+        "17, 1, 1, 33.3",
+        "18, 1, 1, 0",
+        "0, 2, 1, 0",
+        "15, 1, 2, 33.3",
+        "16, 1, 2, 0"
+    })
+    void aReadIsStaleWhileAllThatItAsksLackTheWrite(
+            long afterMillis, int r, int w, double percent) {
+        assertThat(setting(advice(afterMillis, 99, 50, 200), r, w).stalePercent())
+                .isCloseTo(percent, within(percent / 10));
+    }
+
+    @Test
+    void aRequestTakesAsLongAsTheLastReplicaThatItWaitsFor() {
+        Advice advice = advice(0, 99, 50, 200);
+
+        assertThat(advice.settings())
+                .extracting(Advice.Setting::writeP99Millis)
+                .startsWith(1.0, 3.0, 21.0);
+        assertThat(setting(advice, 1, 1).readP99Millis()).isEqualTo(0.1);
+        assertThat(setting(advice, 2, 1).readP99Millis()).isEqualTo(2.0);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0, 60, 50, 1, 1",
+        "0, 99, 50, 2, 1",
+        "18, 99, 50, 1, 1",
+        "18, 99.5, 50, 1, 1",
+        // 200 samples cannot vouch for more.
+        "18, 99.6, 50, 3, 1",
+        "0, 100, 99, 1, 3"
+    })
+    void theCheapestIsFreshEnoughAndQuickestForTheMix(
+            long afterMillis, double fresh, double reads, int r, int w) {
+        Advice advice = advice(afterMillis, fresh, reads, 200);
+
+        assertThat(advice.cheapest()).isEqualTo(setting(advice, r, w));
+    }
+
+    @Test
+    void tooFewSamplesGiveNoAdvice() {
+        assertThat(advice(0, 99, 50, Advice.LEAST_SAMPLES).cheapest()).isNotNull();
+        assertThat(advice(0, 99, 50, Advice.LEAST_SAMPLES - 1).cheapest()).isNull();
+    }
+
+    @Test
+    void theSampledShareIsOfTheReplicasAsTheyWereAndOnlyForAWThatWasUsed() {
+        Advice advice = advice(50, 99, 50, 200);
+
+        assertThat(setting(advice, 1, 1).check())
+                .extracting(Advice.Check::sampledPercent)
+                .isEqualTo(66.67);
+        assertThat(setting(advice, 2, 1).check())
+                .extracting(Advice.Check::sampledPercent)
+                .isEqualTo(33.33);
+        assertThat(setting(advice, 3, 1).check())
+                .extracting(Advice.Check::sampledPercent)
+                .isEqualTo(0.0);
+        assertThat(setting(advice, 1, 2).check()).isNull();
+    }
+
+    @Test
+    void moreReplicasAndMoreTimeNeverMakeReadsStalerForAnyN() {
+        Property.forAll(
+                20,
+                Gen.longs(),
+                seed -> {
+                    SplittableRandom random = new SplittableRandom(seed);
+                    Supplier<List<Long>> times =
+                            () -> random.longs(random.nextInt(2, 4), 1, 20_000).boxed().toList();
+                    List<Sample> samples =
+                            Stream.generate(() -> new Sample(3, 1, times.get(), times.get(), 1))
+                                    .limit(100)
+                                    .toList();
+                    int n = random.nextInt(1, 6);
+                    Advice now = Advice.of(new Advice.Wish(n, 0, 99, 50), samples);
+                    Advice later = Advice.of(new Advice.Wish(n, 3, 99, 50), samples);
+
+                    assertThat(now.settings()).hasSize(n * n);
+                    for (Advice.Setting one : now.settings()) {
+                        assertThat(setting(later, one.r(), one.w()).stalePercent())
+                                .isLessThanOrEqualTo(one.stalePercent());
+                        assertThat(setting(now, one.r(), Math.min(n, one.w() + 1)).stalePercent())
+                                .isLessThanOrEqualTo(one.stalePercent());
+                    }
+                });
+    }
+}
