@@ -44,6 +44,11 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} refuses writes. Make its disk larger, or delete values."
+      - alert: CoterieShardStopped
+        expr: coterie_storage_stopped_shards > 0
+        labels: {severity: page}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} has failed. Look after it, then restart the node."
       - alert: CoterieRecordsDamaged
         expr: increase(coterie_storage_damaged_records_total[1h]) > 0
         labels: {severity: ticket}

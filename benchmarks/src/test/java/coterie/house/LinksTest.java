@@ -98,7 +98,7 @@ class LinksTest {
         private static final Pattern CODE =
                 Pattern.compile("(?m)^```(?s:.*?)^```|^ {4}.*$|`[^`\n]+`");
         private static final Pattern LINK = Pattern.compile("\\]\\(([^)\\s]+)\\)");
-        private static final Set<String> NOT_OURS = Set.of(".git", "target");
+        private static final Set<String> NOT_OURS = Set.of(".git", "target", "node_modules");
         private static final Pattern HEADING = Pattern.compile("(?m)^#{1,6} +(.+?) *$");
 
         static List<Page> all() {

@@ -20,7 +20,7 @@ abstract class DocumentCommand implements Subcommand {
 
     @Override
     public final Integer call() {
-        byte[] document = client.client().get(path).successful().body();
+        byte[] document = client.client().get(path + query()).successful().body();
         try (Console console = new Console()) {
             if (json) {
                 console.write(document);
@@ -30,6 +30,11 @@ abstract class DocumentCommand implements Subcommand {
             }
         }
         return 0;
+    }
+
+    /** What follows the path. */
+    String query() {
+        return "";
     }
 
     final ApiClient client() {

@@ -119,6 +119,7 @@ public final class Main implements Runnable {
                         new StatusCommand(),
                         new TopCommand(),
                         new VerifyCommand(),
+                        new AdviseCommand(),
                         new RingCommand(),
                         new LeaveCommand(),
                         new RemoveCommand(),

@@ -1,7 +1,7 @@
 package coterie.cli;
 
 import coterie.config.Setting;
-import coterie.server.Server;
+import coterie.server.ProcessShare;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -59,8 +59,8 @@ final class NodeProcess {
      * (docs/decisions.md). A broken invariant ends the process, so that nothing acts on a state
      * gone wrong.
      */
-    static Server.Host host() throws IOException {
-        return new Server.Host(
+    static ProcessShare host() throws IOException {
+        return new ProcessShare(
                 Math.max(1, Runtime.getRuntime().availableProcessors() - 1),
                 Version.current(),
                 broken -> {

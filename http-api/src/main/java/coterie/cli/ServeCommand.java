@@ -2,6 +2,7 @@ package coterie.cli;
 
 import coterie.config.Configuration;
 import coterie.server.Farewell;
+import coterie.server.ProcessShare;
 import coterie.server.Server;
 import coterie.server.StartException;
 import coterie.telemetry.Logging;
@@ -43,7 +44,7 @@ final class ServeCommand implements Subcommand {
                     }
                 });
         try {
-            Server.Host host = NodeProcess.host().with(farewell -> leave(farewell, end));
+            ProcessShare host = NodeProcess.host().with(farewell -> leave(farewell, end));
             Server server = Server.start(told.identity(), told.settings(), host);
             running.set(server);
             if (server.awaitReady()) {

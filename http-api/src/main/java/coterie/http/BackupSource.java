@@ -5,7 +5,7 @@ import java.io.OutputStream;
 import java.util.SortedSet;
 import java.util.function.BooleanSupplier;
 
-/** A node's data as a whole. What may fail blocks, and is called once at a time. */
+/** A node's data as a whole. What may fail blocks. */
 public interface BackupSource {
 
     /** Where a backup goes. */

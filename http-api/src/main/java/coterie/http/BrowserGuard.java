@@ -24,7 +24,11 @@ record BrowserGuard(boolean localHostsOnly) {
     void check(HttpServerRequest request) {
         String site = request.getHeader(SITE);
         String origin = request.getHeader(HttpHeaders.ORIGIN);
-        if (site != null && !site.equals("same-origin") && !site.equals("none")) {
+        // A link from anywhere may open the console, whose page holds no data and cannot be framed.
+        if (site != null
+                && !site.equals("same-origin")
+                && !site.equals("none")
+                && !request.uri().equals("/")) {
             throw refused(
                     "Sec-Fetch-Site is '" + site + "', but pages of other origins are not served");
         }

@@ -150,7 +150,8 @@ final class ClusterRoutes {
         PartitionId partition = ring.partitioner().of(Key.of(bucket, keyBytes));
         PreferenceList list =
                 ring.preferenceList(
-                        partition, n(parameters.get("n"), cluster.agreed().bucket(bucket)));
+                        partition,
+                        n(cluster, parameters.get("n"), cluster.agreed().bucket(bucket)));
         Map<String, Object> document = new LinkedHashMap<>();
         document.put("epoch", ring.epoch().value());
         document.put("partition", partition.value());
@@ -167,7 +168,8 @@ final class ClusterRoutes {
         return value;
     }
 
-    private int n(byte @Nullable [] text, BucketProperties defaults) {
+    /** The N that a query names, or else the default. */
+    static int n(ClusterView cluster, byte @Nullable [] text, BucketProperties defaults) {
         int members = claimants(cluster);
         if (text == null) {
             return Math.min(defaults.n(), members);

@@ -1,8 +1,10 @@
 package coterie.http;
 
+import coterie.advice.Sample;
 import coterie.config.ClientLimits;
 import coterie.config.SecuritySettings;
 import coterie.replication.api.KeyValueStore;
+import coterie.replication.api.Reports;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.cluster.ClusterChanges;
 import coterie.replication.cluster.ClusterView;
@@ -30,6 +32,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,6 +76,7 @@ public final class HttpApi {
      *
      * @param store where values are read and written
      * @param strong the strong keys
+     * @param samples the writes that were followed for advice
      * @param maxValueBytes the most bytes of a value
      * @param spans where traces go, or null
      */
@@ -86,6 +90,8 @@ public final class HttpApi {
             NodeStatus status,
             RepairStatus repair,
             BackupSource backups,
+            Reports reports,
+            Supplier<List<Sample>> samples,
             Gate gate,
             PrometheusMeterRegistry registry,
             int maxValueBytes,

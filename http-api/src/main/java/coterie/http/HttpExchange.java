@@ -301,6 +301,7 @@ final class HttpExchange implements Completable<Void> {
             abandon();
             return;
         }
+        meter.refused(problem.code());
         problem.headers().forEach(this::header);
         framing.refuse(
                 problem.code() == ProblemCode.VALUE_TOO_LARGE,

@@ -73,6 +73,10 @@ final class NodeRoutes {
                 "coterie.storage.full.shards",
                 "Shards that refuse writes for want of space",
                 shard -> shard.full() ? 1 : 0);
+        gauge(
+                "coterie.storage.stopped.shards",
+                "Shards that serve nothing since their disk has failed",
+                shard -> shard.stopped() ? 1 : 0);
         Gauge.builder("coterie.ready", gate, g -> g.closedBecause() == null ? 1 : 0)
                 .description("1 while requests for values are taken")
                 .register(registry);

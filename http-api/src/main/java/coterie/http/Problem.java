@@ -36,10 +36,6 @@ public record Problem(
         return of(ProblemCode.NOT_FOUND, detail);
     }
 
-    static Problem notImplemented(String detail) {
-        return of(ProblemCode.NOT_IMPLEMENTED, detail);
-    }
-
     static Problem notReady(String reason) {
         return of(ProblemCode.NOT_READY, reason).withHeader("Retry-After", "1");
     }

@@ -21,7 +21,6 @@ public enum ProblemCode {
     OVERLOADED(429, "overloaded", "The node sheds load"),
     HEADERS_TOO_LARGE(431, "headers-too-large", "The headers are too large"),
     INTERNAL(500, "internal", "The node failed"),
-    NOT_IMPLEMENTED(501, "not-implemented", "Not implemented yet"),
     QUORUM_NOT_MET(503, "quorum-not-met", "Too few replicas answered"),
     CONTENDED(503, "contended", "Transactions held the key until the time was up"),
     NOT_READY(503, "not-ready", "The node does not serve now"),

@@ -67,7 +67,7 @@ final class ReadAnswer {
             return;
         }
         if (single != null && !document) {
-            exchange.end(200, single.contentType(), single.bytes());
+            ConsoleRoutes.endSandboxed(exchange, single);
         } else {
             byte[] body = ObjectDocument.toJson(key, token, siblings);
             exchange.end(single == null ? 300 : 200, OBJECT_TYPE, body);

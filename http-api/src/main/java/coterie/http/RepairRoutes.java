@@ -1,5 +1,6 @@
 package coterie.http;
 
+import coterie.console.SafetyReport;
 import coterie.replication.cluster.ClusterView;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.replication.repair.PeerExchange;
@@ -15,7 +16,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
@@ -55,18 +58,16 @@ final class RepairRoutes {
     }
 
     /** One entry for each target of a hint. */
-    List<Map<String, Object>> targets() {
+    List<SafetyReport.Hints> targets() {
         long now = status.wallMillis();
-        List<Map<String, Object>> targets = new ArrayList<>();
-        for (HintCount count : status.hints()) {
-            Map<String, Object> document = new LinkedHashMap<>();
-            document.put("target", count.target().value());
-            document.put("hints", count.hints());
-            document.put("bytes", count.bytes());
-            document.put("oldestAgeSeconds", ageSeconds(count, now));
-            targets.add(document);
-        }
-        return targets;
+        return status.hints().stream()
+                .map(count ->
+                        new SafetyReport.Hints(
+                                count.target().value(),
+                                count.hints(),
+                                count.bytes(),
+                                ageSeconds(count, now)))
+                .toList();
     }
 
     /** A clock that was set back makes no negative ages. */
@@ -84,6 +85,15 @@ final class RepairRoutes {
             documents.add(document);
         }
         return documents;
+    }
+
+    /** The same, as the partitions of each node. */
+    Map<String, Set<Integer>> unverifiedByMember() {
+        Map<String, Set<Integer>> all = new TreeMap<>();
+        for (Unverified one : whatIsUnverified()) {
+            all.computeIfAbsent(one.target().value(), _ -> new TreeSet<>()).add(one.partition());
+        }
+        return all;
     }
 
     private SortedSet<Unverified> whatIsUnverified() {

@@ -1,10 +1,13 @@
 package coterie.http;
 
+import coterie.console.LoadReport;
 import coterie.replication.api.Failure;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
+import io.micrometer.core.instrument.distribution.CountAtBucket;
+import io.micrometer.core.instrument.distribution.HistogramSnapshot;
 import io.vertx.core.http.HttpMethod;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,6 +16,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
@@ -31,11 +37,28 @@ final class RequestMeter {
 
     private static final int STATUS_CLASSES = 6;
 
+    private static final Set<ApiOperation> READS =
+            Set.of(
+                    ApiOperation.GET,
+                    ApiOperation.LIST,
+                    ApiOperation.STRONG_GET,
+                    ApiOperation.SNAPSHOT);
+
+    /** Locks are left out, since they wait on purpose. */
+    private static final Set<ApiOperation> WRITES =
+            Set.of(
+                    ApiOperation.PUT,
+                    ApiOperation.DELETE,
+                    ApiOperation.STRONG_PUT,
+                    ApiOperation.STRONG_DELETE,
+                    ApiOperation.TRANSACTION);
+
     private final List<List<Timer>> timers = new ArrayList<>();
     private final Map<ApiOperation, Timer> byOperation = new EnumMap<>(ApiOperation.class);
     private final Counter overloaded;
     private final Counter unknownOutcomes;
     private final Counter shed;
+    private final Counter quorumFailures;
     private final AtomicInteger running = new AtomicInteger();
     private final AtomicInteger leaving = new AtomicInteger();
 
@@ -98,6 +121,10 @@ final class RequestMeter {
                 Counter.builder("coterie.http.shed")
                         .description("Requests refused since they had waited too long to begin")
                         .register(registry);
+        this.quorumFailures =
+                Counter.builder("coterie.http.quorum.failures")
+                        .description("Requests answered 503 quorum-not-met")
+                        .register(registry);
         this.unknownOutcomes =
                 Counter.builder("coterie.http.unknown.outcomes")
                         .description("Writes whose client was told that their outcome is unknown")
@@ -137,6 +164,46 @@ final class RequestMeter {
         timers.get(index(method))
                 .get(Math.min(status / 100, STATUS_CLASSES - 1))
                 .record(nanos, TimeUnit.NANOSECONDS);
+    }
+
+    void refused(ProblemCode code) {
+        if (code == ProblemCode.QUORUM_NOT_MET) {
+            quorumFailures.increment();
+        }
+    }
+
+    /** The reads and writes of keys since the start. */
+    LoadReport load(Duration uptime) {
+        SortedMap<Double, Long> within = new TreeMap<>();
+        long reads = count(READS, within);
+        long writes = count(WRITES, within);
+        ProcessHandle process = ProcessHandle.current();
+        return new LoadReport(
+                uptime.toMillis(),
+                process.pid(),
+                process.info().totalCpuDuration().orElse(Duration.ZERO).toMillis(),
+                reads,
+                writes,
+                (long) quorumFailures.count(),
+                (long) overloaded.count(),
+                within.entrySet().stream()
+                        .map(one -> new LoadReport.Within(one.getKey(), one.getValue()))
+                        .toList());
+    }
+
+    /** Counts the requests of these kinds, and adds their histograms to one by milliseconds. */
+    private long count(Set<ApiOperation> operations, Map<Double, Long> within) {
+        long count = 0;
+        for (ApiOperation operation : operations) {
+            HistogramSnapshot times =
+                    Objects.requireNonNull(byOperation.get(operation)).takeSnapshot();
+            count += times.count();
+            for (CountAtBucket bucket : times.histogramCounts()) {
+                within.merge(
+                        bucket.bucket(TimeUnit.MILLISECONDS), (long) bucket.count(), Long::sum);
+            }
+        }
+        return count;
     }
 
     void wasShed() {

@@ -16,11 +16,11 @@ import static coterie.http.Routes.Served.on;
 import static coterie.http.Routes.Served.reads;
 import static io.vertx.core.http.HttpMethod.DELETE;
 import static io.vertx.core.http.HttpMethod.GET;
-import static io.vertx.core.http.HttpMethod.HEAD;
 import static io.vertx.core.http.HttpMethod.PATCH;
 import static io.vertx.core.http.HttpMethod.POST;
 import static io.vertx.core.http.HttpMethod.PUT;
 
+import coterie.console.MemberReports;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.lock.GivenTokens;
 import io.vertx.core.Vertx;
@@ -136,6 +136,7 @@ final class RouteTable {
         routes.at("/v1/cluster/accept-loss", on(POST, ADMIN, whileOpen(members::acceptLoss)));
 
         TokenRoutes tokens = new TokenRoutes(parts.cluster(), proposals);
+        routes.at("/v1/caller", on(GET, STATUS, bare(TokenRoutes::caller)));
         routes.at("/v1/tokens", on(GET, ADMIN, bare(tokens::list)));
         routes.at(
                 "/v1/tokens/{id}",
@@ -175,7 +176,21 @@ final class RouteTable {
         routes.at(
                 "/openapi.json",
                 reads(OTHER, bare(exchange -> exchange.end(200, HttpExchange.JSON_TYPE, openApi))));
-        routes.at("/", Routes.Served.later(GET, HEAD));
+        console(repair);
+    }
+
+    private void console(RepairRoutes repair) {
+        MemberReports members = new MemberReports(parts.reports(), parts.cluster());
+        new OwnReports(vertx, parts, meter, repair).offerTo(members);
+        ReportRoutes reports =
+                new ReportRoutes(
+                        parts.cluster(), members, vertx.createSharedWorkerExecutor("reports", 1));
+        routes.at("/v1/cluster/safety", on(GET, STATUS, bare(reports::safety)));
+        routes.at("/v1/cluster/load", on(GET, STATUS, bare(reports::load)));
+        routes.at("/v1/buckets", on(GET, STATUS, bare(reports::buckets)));
+        routes.at("/v1/advice", on(GET, STATUS, reports::advice));
+        routes.at("/", reads(OTHER, ConsoleRoutes::file));
+        routes.at("/console/{id}", reads(OTHER, ConsoleRoutes::file));
     }
 
     private Routes.Endpoint whileOpen(Routes.Endpoint endpoint) {

@@ -47,20 +47,6 @@ final class Routes {
         static Served reads(ApiOperation operation, Endpoint endpoint) {
             return new Served(List.of(HttpMethod.GET, HttpMethod.HEAD), operation, endpoint);
         }
-
-        /** These methods are planned: who tries them learns that this build does not have them. */
-        static Served later(HttpMethod... methods) {
-            return new Served(
-                    List.of(methods),
-                    ApiOperation.OTHER,
-                    (exchange, target) ->
-                            exchange.problem(
-                                    Problem.notImplemented(
-                                            exchange.method()
-                                                    + " "
-                                                    + target.path()
-                                                    + " is not built yet")));
-        }
     }
 
     Routes(Vertx vertx, RequestReport.Audience audience, Reception reception) {

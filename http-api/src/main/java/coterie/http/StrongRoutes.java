@@ -169,7 +169,7 @@ final class StrongRoutes {
         } else if (ReadAnswer.isKnown(exchange, tag)) {
             exchange.end(304);
         } else {
-            exchange.end(200, content.contentType(), content.bytes());
+            ConsoleRoutes.endSandboxed(exchange, content);
         }
     }
 }

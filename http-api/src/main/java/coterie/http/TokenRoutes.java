@@ -8,6 +8,7 @@ import coterie.replication.cluster.ClusterView;
 import coterie.ring.Key;
 import coterie.security.Tokens;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -16,6 +17,16 @@ record TokenRoutes(ClusterView cluster, Proposals proposals) {
 
     private static final int MAX_BODY_BYTES = 4_096;
     private static final String SUBJECT = "who may do what";
+
+    /** Tells callers who they are taken for. */
+    static void caller(HttpExchange exchange) {
+        Credential caller = exchange.report().caller();
+        exchange.json(
+                200,
+                new Caller(caller.name(), caller.grants().stream().map(Grant::toString).toList()));
+    }
+
+    private record Caller(String name, List<String> roles) {}
 
     void list(HttpExchange exchange) {
         exchange.json(

@@ -50,7 +50,7 @@ final class LmdbStorage implements Storage {
             Beginning beginning,
             Identity identity,
             Settings settings,
-            Server.Host host)
+            ProcessShare host)
             throws StartException {
         Settings.Storage storage = settings.storage();
         StorageSettings told =

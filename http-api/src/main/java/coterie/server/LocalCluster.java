@@ -41,7 +41,7 @@ public final class LocalCluster {
     private static final int MOST_CHOSEN = 30_000;
 
     private final Settings settings;
-    private final Server.Host host;
+    private final ProcessShare host;
     private final Map<NodeId, Identity> identities = new TreeMap<>();
     private final Map<NodeId, Server> running = new TreeMap<>();
 
@@ -54,7 +54,7 @@ public final class LocalCluster {
      * @param host its cores and memory are shared among the nodes
      * @throws StartException where no free ports for peers are found
      */
-    public LocalCluster(int nodes, int httpPort, Path data, Settings settings, Server.Host host)
+    public LocalCluster(int nodes, int httpPort, Path data, Settings settings, ProcessShare host)
             throws StartException {
         this.settings = settings;
         this.host = host.sharedBy(nodes);

@@ -20,9 +20,15 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.Lock;
 import java.util.function.Consumer;
 
-/** Takes a running node's backups. */
+/**
+ * Takes a running node's backups.
+ *
+ * @param imaging is held with an image, since a backup gives way to whoever waits for its image
+ */
 record NodeBackups(
         ClusterId founded,
         ClusterView cluster,
@@ -30,11 +36,24 @@ record NodeBackups(
         AgreementParts agreement,
         RepairStatus repair,
         CollectionMark mark,
-        Gate gate)
+        Gate gate,
+        Lock imaging,
+        AtomicBoolean isBackingUp)
         implements BackupSource {
 
     @Override
     public void backUp(Target target) throws IOException {
+        isBackingUp.set(true);
+        imaging.lock();
+        try {
+            write(target);
+        } finally {
+            isBackingUp.set(false);
+            imaging.unlock();
+        }
+    }
+
+    private void write(Target target) throws IOException {
         // All that the manifest claims is looked up before the image, which can only hold more.
         long nowMillis = System.currentTimeMillis();
         RepairStatus.Comparisons compared = await(repair::comparisons);
@@ -73,6 +92,10 @@ record NodeBackups(
 
     @Override
     public Buckets buckets() throws IOException {
+        if (isBackingUp.get()) {
+            throw new IOException("a backup of this node is under way");
+        }
+        imaging.lock();
         try (FolderImage image = storage.image()) {
             SortedSet<String> strong = image.buckets(true);
             strong.removeIf(bucket -> !Key.isBucket(bucket));
@@ -80,6 +103,8 @@ record NodeBackups(
                     image.buckets(false),
                     strong,
                     new TreeSet<>(cluster.agreed().buckets().keySet()));
+        } finally {
+            imaging.unlock();
         }
     }
 

@@ -4,10 +4,10 @@ import coterie.http.RepairStatus;
 import coterie.replication.Node;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.replication.repair.PeerExchange;
-import coterie.replication.vertx.ShardLoop;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.HintCount;
+import coterie.storage.Mailbox;
 import coterie.storage.Owed;
 import coterie.storage.ShardMap;
 import coterie.storage.StorageEngine;
@@ -26,9 +26,9 @@ final class RepairView implements RepairStatus {
 
     private final Node node;
     private final List<StorageEngine> engines;
-    private final List<ShardLoop> loops;
+    private final List<Mailbox> loops;
 
-    RepairView(Node node, List<StorageEngine> engines, List<ShardLoop> loops) {
+    RepairView(Node node, List<StorageEngine> engines, List<Mailbox> loops) {
         this.node = node;
         this.engines = engines;
         this.loops = loops;
@@ -110,9 +110,13 @@ final class RepairView implements RepairStatus {
             int shard = shards.shardOf(partition);
             TreeQuery root = TreeQuery.root(partition, 1);
             loops.get(shard)
-                    .mailbox()
                     .post(() ->
-                            engines.get(shard).tree(root, view -> answered.accept(view.trusted())));
+                            engines.get(shard)
+                                    .tree(
+                                            root,
+                                            view ->
+                                                    answered.accept(
+                                                            view != null && view.trusted())));
         }
     }
 }

@@ -1,5 +1,6 @@
 package coterie.server;
 
+import coterie.advice.Sampler;
 import coterie.config.Identity;
 import coterie.config.Settings;
 import coterie.http.Gate;
@@ -18,6 +19,7 @@ import coterie.replication.vertx.PeerTransport;
 import coterie.replication.vertx.ShardLoop;
 import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
+import coterie.storage.Mailbox;
 import coterie.storage.StorageEngine;
 import coterie.storage.lmdb.ClaimedFolder;
 import coterie.telemetry.Spans;
@@ -30,6 +32,8 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -67,56 +71,12 @@ public final class Server {
     private final CollectionMark collected;
     private final @Nullable Spans spans;
 
-    /**
-     * What the process gives a node.
-     *
-     * @param cores how many event loops it may have at most, and how many shards a new folder has
-     *     where the settings do not say
-     * @param overlayBytes the most that gathers in a shard before LMDB takes it over
-     * @param version of this build
-     * @param broken told of a broken invariant, after which the node is not to be trusted
-     * @param farewell told when the node is a member no more, after which it is to be stopped
-     * @param wires between the node's shards and its transport
-     */
-    public record Host(
-            int cores,
-            long overlayBytes,
-            String version,
-            Consumer<Throwable> broken,
-            Consumer<Farewell> farewell,
-            Wires wires) {
-
-        /** The more gathers, the more writes share a page of LMDB. */
-        private static final long OVERLAY_BYTES = 64L << 20;
-
-        /** One to whom it makes no difference whether the node is a member. */
-        public Host(int cores, String version, Consumer<Throwable> broken) {
-            this(cores, OVERLAY_BYTES, version, broken, _ -> {}, Wires.BARE);
-        }
-
-        /** The same, but for who is told that the node is a member no more. */
-        public Host with(Consumer<Farewell> other) {
-            return new Host(cores, overlayBytes, version, broken, other, wires);
-        }
-
-        /** The same with other wires. */
-        public Host with(Wires other) {
-            return new Host(cores, overlayBytes, version, broken, farewell, other);
-        }
-
-        /** What each of so many nodes gets that share the process. */
-        Host sharedBy(int nodes) {
-            int each = Math.max(1, cores / nodes);
-            return new Host(each, overlayBytes / nodes / each, version, broken, farewell, wires);
-        }
-    }
-
     private Server(
             Identity identity,
             Settings settings,
             Storage storage,
             Beginning beginning,
-            Host host,
+            ProcessShare host,
             NodeSecurity security,
             Vertx vertx)
             throws StartException {
@@ -177,9 +137,14 @@ public final class Server {
 
     private HttpApi.Parts apiParts(
             ClusterId clusterId, Storage storage, PrometheusMeterRegistry registry) {
-        RepairView repair = new RepairView(node, stores.engines(), transport.shards());
+        RepairView repair =
+                new RepairView(
+                        node,
+                        stores.engines(),
+                        transport.shards().stream().<Mailbox>map(ShardLoop::mailbox).toList());
+        Sampler sampler = new Sampler(node, node, System::nanoTime);
         return new HttpApi.Parts(
-                node,
+                sampler,
                 node.strongKeys(),
                 node,
                 node,
@@ -187,7 +152,18 @@ public final class Server {
                 new KnownAddresses(identity, node, transport),
                 stores,
                 repair,
-                new NodeBackups(clusterId, node, storage, agreement, repair, collected, gate),
+                new NodeBackups(
+                        clusterId,
+                        node,
+                        storage,
+                        agreement,
+                        repair,
+                        collected,
+                        gate,
+                        new ReentrantLock(),
+                        new AtomicBoolean()),
+                node.reports(),
+                sampler::samples,
                 gate,
                 registry,
                 settings.limits().valueBytes(),
@@ -201,7 +177,7 @@ public final class Server {
      *
      * @throws StartException where a port is taken, or whatever else is in the way
      */
-    public static Server start(Identity identity, Settings settings, Host host)
+    public static Server start(Identity identity, Settings settings, ProcessShare host)
             throws StartException {
         Identity served = ChosenPort.in(identity);
         NodeSecurity security = new NodeSecurity(served, settings.security());

@@ -7,6 +7,7 @@ import coterie.config.Identity;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
+import coterie.server.ProcessShare;
 import coterie.server.Server;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -39,8 +40,8 @@ class AddressesTest {
                         .flag(Setting.DATA, folder.toString())
                         .flag(Setting.HTTP, "[::]:" + http)
                         .flag(Setting.CLUSTER, "n1=" + peer);
-        Server.Host host =
-                new Server.Host(
+        ProcessShare host =
+                new ProcessShare(
                         1,
                         "test",
                         broken -> {

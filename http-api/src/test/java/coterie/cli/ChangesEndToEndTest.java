@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import coterie.config.Settings;
 import coterie.ring.NodeId;
 import coterie.server.LocalCluster;
-import coterie.server.Server;
+import coterie.server.ProcessShare;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Map;
@@ -33,7 +33,7 @@ class ChangesEndToEndTest {
 
     @Test
     void membersAreWeighedLeaveAndAreRemovedWhileEveryValueStays() throws Exception {
-        Server.Host host = new Server.Host(1, "test", Throwable::printStackTrace);
+        ProcessShare host = new ProcessShare(1, "test", Throwable::printStackTrace);
         int port = NodeUnderTest.freePorts(5).getFirst();
         LocalCluster cluster = new LocalCluster(5, port, folder, Settings.defaults(), host);
         cluster.start();

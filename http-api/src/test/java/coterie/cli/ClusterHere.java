@@ -7,7 +7,7 @@ import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
 import coterie.server.LocalCluster;
-import coterie.server.Server;
+import coterie.server.ProcessShare;
 import coterie.server.StartException;
 import java.nio.file.Path;
 import java.util.Queue;
@@ -24,15 +24,16 @@ final class ClusterHere implements AutoCloseable {
 
     ClusterHere(Path folder, int nodes, SettingSources sources)
             throws StartException, InterruptedException {
+        if (!sources.has(Setting.PARTITIONS)) {
+            sources.flag(Setting.PARTITIONS, "8");
+        }
         cluster =
                 new LocalCluster(
                         nodes,
                         NodeUnderTest.freePorts(nodes).getFirst(),
                         folder,
-                        Settings.from(
-                                sources.flag(Setting.PARTITIONS, "8")
-                                        .flag(Setting.STORAGE_SHARDS, "2")),
-                        new Server.Host(1, "test", broken::add));
+                        Settings.from(sources.flag(Setting.STORAGE_SHARDS, "2")),
+                        new ProcessShare(1, "test", broken::add));
         cluster.start();
     }
 

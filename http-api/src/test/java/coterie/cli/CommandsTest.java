@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import coterie.config.Settings;
 import coterie.ring.NodeId;
 import coterie.server.LocalCluster;
-import coterie.server.Server;
+import coterie.server.ProcessShare;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -29,8 +29,8 @@ class CommandsTest {
 
     @BeforeAll
     static void startCluster() throws Exception {
-        Server.Host host =
-                new Server.Host(
+        ProcessShare host =
+                new ProcessShare(
                         1,
                         "test",
                         broken -> {

@@ -8,7 +8,7 @@ import coterie.config.Settings;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
 import coterie.server.LocalCluster;
-import coterie.server.Server;
+import coterie.server.ProcessShare;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -56,8 +56,8 @@ class ExportImportTest {
 
     @BeforeAll
     static void startCluster() throws Exception {
-        Server.Host host =
-                new Server.Host(
+        ProcessShare host =
+                new ProcessShare(
                         1,
                         "test",
                         broken -> {

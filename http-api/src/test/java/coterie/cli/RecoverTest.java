@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import coterie.config.Settings;
 import coterie.ring.NodeId;
 import coterie.server.LocalCluster;
-import coterie.server.Server;
+import coterie.server.ProcessShare;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,8 +30,8 @@ class RecoverTest {
 
     @BeforeEach
     void start() throws Exception {
-        Server.Host host =
-                new Server.Host(
+        ProcessShare host =
+                new ProcessShare(
                         1,
                         "test",
                         broken -> {

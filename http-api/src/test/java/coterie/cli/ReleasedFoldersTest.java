@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.config.Settings;
 import coterie.server.LocalCluster;
-import coterie.server.Server;
+import coterie.server.ProcessShare;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -49,7 +49,7 @@ class ReleasedFoldersTest {
                         NodeUnderTest.freePorts(3).getFirst(),
                         folder.resolve("data"),
                         Settings.defaults(),
-                        new Server.Host(1, "test", broken -> {}));
+                        new ProcessShare(1, "test", broken -> {}));
         cluster.start();
         try {
             for (String url : List.of(cluster.urls().getFirst(), cluster.urls().getLast())) {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.config.Settings;
 import coterie.server.LocalCluster;
-import coterie.server.Server;
+import coterie.server.ProcessShare;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -71,8 +71,8 @@ class StartTest {
     }
 
     private LocalCluster cluster() throws Exception {
-        Server.Host host =
-                new Server.Host(
+        ProcessShare host =
+                new ProcessShare(
                         2,
                         "test",
                         broken -> {

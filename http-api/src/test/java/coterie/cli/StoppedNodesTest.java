@@ -12,7 +12,7 @@ import coterie.replication.api.WriteOutcome;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.server.LocalCluster;
-import coterie.server.Server;
+import coterie.server.ProcessShare;
 import coterie.storage.version.Content;
 import java.io.IOException;
 import java.io.InputStream;
@@ -51,7 +51,7 @@ final class StoppedNodesTest {
     }
 
     private WeakReference<Object> stopped(String name, boolean killed) throws Exception {
-        Server.Host host = new Server.Host(1, "test", _ -> {});
+        ProcessShare host = new ProcessShare(1, "test", _ -> {});
         int port = NodeUnderTest.freePorts(1).getFirst();
         LocalCluster cluster =
                 new LocalCluster(1, port, folder.resolve(name), Settings.defaults(), host);
@@ -78,7 +78,7 @@ final class StoppedNodesTest {
                         port,
                         folder.resolve("sending"),
                         settings,
-                        new Server.Host(1, "test", _ -> {}));
+                        new ProcessShare(1, "test", _ -> {}));
         cluster.start();
         put(cluster, new Content("application/x", new byte[LONG_BYTES]));
         try (Socket client = new Socket(InetAddress.getLoopbackAddress(), port)) {
@@ -112,7 +112,7 @@ final class StoppedNodesTest {
                         port,
                         folder.resolve("failing"),
                         Settings.defaults(),
-                        new Server.Host(1, "test", broken::add));
+                        new ProcessShare(1, "test", broken::add));
         cluster.start();
         put(cluster, new Content("text/plain\r\nEvil: 1", new byte[1]));
         assertThat(status(port, PATH)).isEqualTo("HTTP/1.1 500");

@@ -73,8 +73,8 @@ class AccessTest {
                                         isForbidden.test(admin)))
                         .as("%s %s", method, path)
                         .containsExactly(
-                                !path.matches("/(health/.*|openapi.json)?"),
-                                ofAdmins || ofKeys || path.startsWith("/v1/buckets"),
+                                !path.matches("/(health/.*|console/.*|openapi.json)?"),
+                                ofAdmins || ofKeys || path.startsWith("/v1/buckets/"),
                                 ofAdmins || (ofKeys && !reads),
                                 ofAdmins,
                                 false);

@@ -1,10 +1,13 @@
 package coterie.http;
 
+import coterie.advice.Sample;
 import coterie.config.ClientLimits;
 import coterie.config.SecuritySettings;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
+import coterie.replication.api.Failure;
 import coterie.replication.api.ListRequest;
+import coterie.replication.api.Reports;
 import coterie.replication.api.StrongKeys;
 import coterie.ring.ClusterId;
 import coterie.ring.Member;
@@ -24,6 +27,7 @@ import io.vertx.core.net.impl.ConnectionBase;
 import io.vertx.ext.web.Route;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -38,12 +42,20 @@ public final class ApiServer implements AutoCloseable {
 
     static final int MAX_VALUE_BYTES = 1_000;
 
+    static final int SAMPLES = 60;
+
+    private static final Sample SAMPLE =
+            new Sample(3, 2, List.of(900L, 2_000L, 9_000L), List.of(50L, 400L, 500L), 2);
+
     final FakeStore store;
     final FakeRepair repair = new FakeRepair();
     final Gate gate = new Gate("starting");
     final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     final LongAdder bytesRead = new LongAdder();
     final LongAccumulator longestWrite = new LongAccumulator(Math::max, 0);
+
+    /** Whether its one shard has lost its disk. */
+    volatile boolean isStopped;
 
     /** Thrown where the node is asked for its version. */
     volatile @Nullable Error versionFails;
@@ -100,6 +112,8 @@ public final class ApiServer implements AutoCloseable {
                                 new Status(),
                                 repair,
                                 new Backups(),
+                                new OwnReportsForAll(),
+                                () -> Collections.nCopies(SAMPLES, SAMPLE),
                                 gate,
                                 registry,
                                 MAX_VALUE_BYTES,
@@ -218,7 +232,28 @@ public final class ApiServer implements AutoCloseable {
         @Override
         public void storage(Consumer<List<StorageStatistics>> listener) {
             listener.accept(
-                    List.of(new StorageStatistics(7, 4096, 65536, 1, 2, 3, 0, 0, 0, 0, 0, false)));
+                    List.of(
+                            new StorageStatistics(
+                                    7, 4096, 65536, 1, 2, 3, 0, 0, 0, 0, 0, false, isStopped)));
+        }
+    }
+
+    /** Each member says what this node says, but n3 is out of reach. */
+    private static final class OwnReportsForAll implements Reports {
+        private volatile Reporter reporter = (_, _) -> {};
+
+        @Override
+        public void ask(NodeId member, String topic, long timeoutNanos, Consumer<Report> listener) {
+            if (member.value().equals("n3")) {
+                listener.accept(Report.none(Failure.ReplicaState.UNREACHABLE));
+            } else {
+                reporter.report(topic, listener);
+            }
+        }
+
+        @Override
+        public void answerBy(Reporter given) {
+            reporter = given;
         }
     }
 

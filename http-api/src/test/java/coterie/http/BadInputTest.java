@@ -186,11 +186,6 @@ class BadInputTest {
     }
 
     @Test
-    void whatComesLaterSaysSo() {
-        assertProblem(api.request("GET", "/"), 501, "not-implemented");
-    }
-
-    @Test
     void whatOnlyStrongKeysHavePointsToThem() {
         for (String header :
                 List.of("Coterie-Consistency: linearizable", "If-Match: *", "If-None-Match: *")) {

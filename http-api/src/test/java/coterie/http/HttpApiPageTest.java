@@ -32,7 +32,7 @@ class HttpApiPageTest {
     /** Where the code names a header, or gives an answer one. */
     private static final Pattern HEADER =
             Pattern.compile(
-                    "\"((?:Coterie|Sec|X)-[\\w-]+)\"|HttpHeaders\\.([A-Z_]+)\\b|Header\\(\"([\\w-]+)\"");
+                    "\"((?:Coterie|Sec|X|Content-Security)-[\\w-]+)\"|HttpHeaders\\.([A-Z_]+)\\b|Header\\(\"([\\w-]+)\"");
 
     private static ApiServer api;
 
@@ -47,16 +47,12 @@ class HttpApiPageTest {
     }
 
     /** Each route as its method and path. */
-    private static Set<String> routes(boolean planned) {
+    private static Set<String> routes() {
         Set<String> routes = new TreeSet<>();
         for (Route route : api.routes()) {
             Set<HttpMethod> methods = route.methods() == null ? Set.of() : route.methods();
             for (HttpMethod method : methods) {
-                String target = route.getName().replaceAll("\\{\\w+}", "x");
-                if ((api.request(method.name(), target, "Coterie-Timeout-Ms: 10").status() == 501)
-                        == planned) {
-                    routes.add(method + " " + route.getName());
-                }
+                routes.add(method + " " + route.getName());
             }
         }
         return routes;
@@ -74,12 +70,11 @@ class HttpApiPageTest {
 
     @Test
     void thePageNamesEveryRoute() {
-        assertThat(routesOfPage("## Routes")).isEqualTo(routes(false));
-        assertThat(routesOfPage("## Planned routes")).isEqualTo(routes(true));
+        assertThat(routesOfPage("## Routes")).isEqualTo(routes());
     }
 
     @Test
-    void theDescriptionForMachinesNamesEveryRouteThatIsBuilt() {
+    void theDescriptionForMachinesNamesEveryRoute() {
         Set<String> described = new TreeSet<>();
         OpenApi.DOCUMENT
                 .get("paths")
@@ -95,7 +90,7 @@ class HttpApiPageTest {
                                                         + path.getKey());
                                     }
                                 }));
-        assertThat(described).isEqualTo(routes(false));
+        assertThat(described).isEqualTo(routes());
     }
 
     @Test

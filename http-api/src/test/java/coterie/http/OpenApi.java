@@ -46,7 +46,7 @@ final class OpenApi {
         JsonNode operation = operation(method, target);
         String asked = method + " " + target.substring(0, Math.min(target.length(), 80));
         if (operation == null) {
-            assertThat(answer.status()).as(asked).isBetween(400, 501);
+            assertThat(answer.status()).as(asked).isBetween(400, 500);
             return;
         }
         JsonNode responses = operation.get("responses");
@@ -168,6 +168,7 @@ final class OpenApi {
             case "array" -> value.isArray();
             case "string" -> value.isTextual();
             case "integer" -> value.isIntegralNumber();
+            case "number" -> value.isNumber();
             case "boolean" -> value.isBoolean();
             case "null" -> value.isNull();
             case "" -> true;

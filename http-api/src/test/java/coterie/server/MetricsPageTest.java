@@ -41,8 +41,8 @@ class MetricsPageTest {
 
     @BeforeAll
     static void readMetrics() throws Exception {
-        Server.Host host =
-                new Server.Host(
+        ProcessShare host =
+                new ProcessShare(
                         1,
                         "test",
                         broken -> {

@@ -8,7 +8,7 @@ import coterie.client.Coterie;
 import coterie.client.Request;
 import coterie.config.Settings;
 import coterie.server.LocalCluster;
-import coterie.server.Server;
+import coterie.server.ProcessShare;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,7 +37,7 @@ class MonitoringTest {
                         0,
                         folder,
                         Settings.defaults(),
-                        new Server.Host(
+                        new ProcessShare(
                                 1,
                                 "test",
                                 broken -> {

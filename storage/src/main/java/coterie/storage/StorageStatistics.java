@@ -16,6 +16,7 @@ package coterie.storage;
  * @param hints hints kept for other nodes
  * @param hintBytes what they weigh, {@link Hint#weightBytes} each
  * @param full whether writes are refused because the disk or the map is full
+ * @param stopped whether it serves nothing any more, since its disk has failed
  */
 public record StorageStatistics(
         long keys,
@@ -29,4 +30,5 @@ public record StorageStatistics(
         int queuedUpdates,
         long hints,
         long hintBytes,
-        boolean full) {}
+        boolean full,
+        boolean stopped) {}

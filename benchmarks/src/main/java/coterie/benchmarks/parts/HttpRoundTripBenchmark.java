@@ -4,7 +4,7 @@ import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
 import coterie.server.LocalCluster;
-import coterie.server.Server;
+import coterie.server.ProcessShare;
 import coterie.server.StartException;
 import coterie.telemetry.Logging;
 import java.io.EOFException;
@@ -91,7 +91,7 @@ public class HttpRoundTripBenchmark {
     }
 
     private int serve(Path data) throws IOException, StartException, InterruptedException {
-        Server.Host host = new Server.Host(1, "benchmark", invariant -> broken = invariant);
+        ProcessShare host = new ProcessShare(1, "benchmark", invariant -> broken = invariant);
         SettingSources sources = new SettingSources().flag(Setting.STORAGE_DURABILITY, "async");
         StartException refused = null;
         for (int i = 0; i < PORTS_TRIED; i++) {

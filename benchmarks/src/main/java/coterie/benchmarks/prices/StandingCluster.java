@@ -8,6 +8,7 @@ import coterie.config.Settings;
 import coterie.replication.api.KeyValueStore;
 import coterie.ring.NodeId;
 import coterie.server.LocalCluster;
+import coterie.server.ProcessShare;
 import coterie.server.Server;
 import coterie.server.StartException;
 import coterie.telemetry.Logging;
@@ -110,8 +111,8 @@ final class StandingCluster implements AutoCloseable {
         SettingSources sources =
                 new SettingSources()
                         .flag(Setting.STORAGE_DURABILITY, shape.synced() ? "sync" : "async");
-        Server.Host host =
-                new Server.Host(
+        ProcessShare host =
+                new ProcessShare(
                                 Runtime.getRuntime().availableProcessors(),
                                 "benchmark",
                                 StandingCluster::broken)

@@ -1,16 +1,21 @@
 package coterie.benchmarks.simulation;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.Main;
+import coterie.consensus.simulation.Script;
 import coterie.ring.golden.Golden;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -71,6 +76,35 @@ class ProtocolCommandTest {
                         .containsSubsequence(steps);
             }
         }
+    }
+
+    /** This is the golden transcript of every scenario, too. */
+    @Test
+    void theConsoleHasThePlaysThatTheCommandWrites() throws IOException {
+        ObjectMapper json = new ObjectMapper();
+        List<String> plays = new ArrayList<>();
+        for (Map<String, Script> scenarios : ProtocolCommand.scripts().values()) {
+            for (Script script : scenarios.values()) {
+                ObjectNode play =
+                        json.createObjectNode()
+                                .put("protocol", script.protocol())
+                                .put("scenario", script.scenario());
+                play.setAll(json.<ObjectNode>valueToTree(script.run().apply(script.seed())));
+                plays.add(play.toString().replace("{\"millis\"", "\n  {\"millis\""));
+            }
+        }
+        String made = "[\n" + String.join(",\n", plays) + "\n]\n";
+        Path shown =
+                PAGE.resolveSibling(
+                        "../http-api/src/main/resources/coterie/console/protocols.json");
+        if (Boolean.getBoolean(Golden.REWRITE)) {
+            Files.writeString(shown, made);
+        }
+
+        assertThat(shown)
+                .as("-D%s=true writes it", Golden.REWRITE)
+                .usingCharset(UTF_8)
+                .hasContent(made);
     }
 
     @Test

@@ -299,7 +299,8 @@ public final class Engine implements StorageEngine {
                 queue.size(),
                 groups.ledger().hintCount(),
                 groups.ledger().hintBytes(),
-                room.isFull());
+                room.isFull(),
+                isStopped());
     }
 
     /** Has the tables take over all that is synced by now. From any thread. */

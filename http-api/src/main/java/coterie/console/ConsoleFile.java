@@ -1,0 +1,59 @@
+package coterie.console;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.zip.GZIPOutputStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One file of the page, as it is and packed by gzip. It is read when it is first asked for.
+ *
+ * @param digest changes with its content
+ */
+@SuppressWarnings("ArrayRecordComponent") // sent, and compared by nobody
+public record ConsoleFile(String contentType, byte[] plain, byte[] packed, String digest) {
+
+    public static final String PAGE = "index.html";
+
+    private static final Pattern NAME = Pattern.compile("[a-z-]{1,40}\\.([a-z]{1,4})");
+    private static final Map<String, String> TYPES =
+            Map.of(
+                    "html", "text/html; charset=utf-8",
+                    "css", "text/css; charset=utf-8",
+                    "js", "text/javascript; charset=utf-8",
+                    "json", "application/json",
+                    "svg", "image/svg+xml");
+    private static final Map<String, ConsoleFile> READ = new ConcurrentHashMap<>();
+
+    /** The file, or null where there is none of this name. */
+    public static @Nullable ConsoleFile named(String name) {
+        Matcher matcher = NAME.matcher(name);
+        String type = matcher.matches() ? TYPES.get(matcher.group(1)) : null;
+        return type == null ? null : READ.computeIfAbsent(name, _ -> read(name, type));
+    }
+
+    private static @Nullable ConsoleFile read(String name, String type) {
+        try (InputStream in = ConsoleFile.class.getResourceAsStream(name)) {
+            if (in == null) {
+                return null;
+            }
+            byte[] plain = in.readAllBytes();
+            ByteArrayOutputStream packed = new ByteArrayOutputStream();
+            try (OutputStream out = new GZIPOutputStream(packed)) {
+                out.write(plain);
+            }
+            return new ConsoleFile(
+                    type, plain, packed.toByteArray(), UUID.nameUUIDFromBytes(plain).toString());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

@@ -1,0 +1,167 @@
+package coterie.console;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.github.benmanes.caffeine.cache.AsyncLoadingCache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import com.github.benmanes.caffeine.cache.Expiry;
+import coterie.replication.api.Failure.ReplicaState;
+import coterie.replication.api.Reports;
+import coterie.replication.api.Reports.Report;
+import coterie.replication.cluster.ClusterView;
+import coterie.ring.MemberState;
+import coterie.ring.NodeId;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gathers a report from each member, and gives this node's to those who ask. Safe from any thread.
+ */
+public final class MemberReports {
+
+    private static final Duration LEAST_REUSE = Duration.ofMillis(500);
+    private static final Duration MOST_REUSE = Duration.ofSeconds(5);
+    private static final int REUSE_FACTOR = 10;
+
+    private static final Duration PATIENCE = Duration.ofSeconds(3);
+
+    /** A later version may add members to a report. */
+    private static final JsonMapper JSON =
+            JsonMapper.builder()
+                    .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+                    .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
+                    .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
+                    .build();
+
+    private final Reports reports;
+    private final ClusterView cluster;
+    private final Map<String, AsyncLoadingCache<String, Written>> own = new ConcurrentHashMap<>();
+
+    /** What can be asked about. Its name is part of the protocol between nodes. */
+    public record Topic<T>(String name, Class<T> type) {}
+
+    /**
+     * What one member said.
+     *
+     * @param report null unless the state is {@code OK}
+     */
+    public record Answer<T>(ReplicaState state, @Nullable T report) {
+
+        /** As the API has it. */
+        public String stateName() {
+            return state.name().toLowerCase(Locale.ROOT).replace('_', '-');
+        }
+    }
+
+    public MemberReports(Reports reports, ClusterView cluster) {
+        this.reports = reports;
+        this.cluster = cluster;
+        reports.answerBy(this::report);
+    }
+
+    /** Says how this node's report on the topic is written; the writer must not block. */
+    public <T> void offer(Topic<T> topic, Supplier<CompletableFuture<T>> writer) {
+        own.put(
+                topic.name(),
+                Caffeine.newBuilder()
+                        .executor(Runnable::run)
+                        .expireAfter(
+                                Expiry.<String, Written>creating(
+                                        (_, written) -> written.reusedFor()))
+                        .buildAsync((_, _) -> write(writer)));
+    }
+
+    /** Whatever the writer throws fails the report alone, and not the shard that asked for it. */
+    private static <T> CompletableFuture<Written> write(Supplier<CompletableFuture<T>> writer) {
+        long begun = System.nanoTime();
+        return CompletableFuture.completedFuture(writer)
+                .thenCompose(Supplier::get)
+                .thenApply(report -> Report.of(JSON.valueToTree(report).toString()))
+                .exceptionally(_ -> Report.none(ReplicaState.FAILED))
+                .thenApply(report -> new Written(report, System.nanoTime() - begun));
+    }
+
+    /**
+     * A report is reused for longer the longer it took, so that no number of viewers keeps a node
+     * busy.
+     */
+    private record Written(Report report, long tookNanos) {
+        Duration reusedFor() {
+            return Duration.ofNanos(
+                    Math.clamp(
+                            REUSE_FACTOR * tookNanos, LEAST_REUSE.toNanos(), MOST_REUSE.toNanos()));
+        }
+    }
+
+    private void report(String topic, Consumer<Report> listener) {
+        AsyncLoadingCache<String, Written> cache = own.get(topic);
+        if (cache == null) {
+            listener.accept(Report.none(ReplicaState.FAILED));
+        } else {
+            var _ = cache.get(topic).thenApply(Written::report).thenAccept(listener);
+        }
+    }
+
+    /**
+     * Asks all members that are not given up.
+     *
+     * @param listener is called on a shard's loop, and has the answers read by whoever has the time
+     */
+    public <T> void gather(
+            Topic<T> topic, Consumer<Supplier<SortedMap<NodeId, Answer<T>>>> listener) {
+        Set<NodeId> members = new HashSet<>(Set.of(cluster.self()));
+        cluster.agreed()
+                .membership()
+                .states()
+                .forEach((member, state) -> {
+                    if (state != MemberState.REMOVED) {
+                        members.add(member);
+                    }
+                });
+        Map<NodeId, Report> heard = new ConcurrentHashMap<>();
+        AtomicInteger missing = new AtomicInteger(members.size());
+        for (NodeId member : members) {
+            reports.ask(
+                    member,
+                    topic.name(),
+                    PATIENCE.toNanos(),
+                    report -> {
+                        heard.put(member, report);
+                        if (missing.decrementAndGet() == 0) {
+                            listener.accept(() -> read(topic, heard));
+                        }
+                    });
+        }
+    }
+
+    private static <T> SortedMap<NodeId, Answer<T>> read(
+            Topic<T> topic, Map<NodeId, Report> heard) {
+        SortedMap<NodeId, Answer<T>> answers = new TreeMap<>();
+        heard.forEach((member, report) -> answers.put(member, read(topic, report)));
+        return answers;
+    }
+
+    private static <T> Answer<T> read(Topic<T> topic, Report report) {
+        try {
+            return new Answer<>(
+                    report.state(),
+                    report.state() == ReplicaState.OK
+                            ? JSON.readValue(report.text(), topic.type())
+                            : null);
+        } catch (JsonProcessingException _) {
+            return new Answer<>(ReplicaState.FAILED, null);
+        }
+    }
+}

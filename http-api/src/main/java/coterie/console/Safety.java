@@ -1,0 +1,276 @@
+package coterie.console;
+
+import com.fasterxml.jackson.annotation.JsonValue;
+import coterie.console.MemberReports.Answer;
+import coterie.replication.api.Failure.ReplicaState;
+import coterie.replication.api.StrongStatus;
+import coterie.replication.repair.AntiEntropyStatus;
+import coterie.ring.NodeId;
+import coterie.ring.Ring;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Whether the data are safe, and why: the verdict is that of the worst reason.
+ *
+ * @param reasons the worst first
+ */
+public record Safety(
+        Verdict verdict, List<Reason> reasons, List<Node> nodes, List<Partition> partitions) {
+
+    /** From good to bad. */
+    public enum Verdict {
+        /** Each replica is there and verified, and no write waits as a hint. */
+        SAFE,
+        /** Something is amiss, and a majority of each key's replicas is sound. */
+        DEGRADED,
+        /** A member runs, and does not say how it is. */
+        UNKNOWN,
+        /** Some keys have no sound majority, or the cluster has one copy of all. */
+        AT_RISK;
+
+        @JsonValue
+        @Override
+        public String toString() {
+            return name().toLowerCase(Locale.ROOT).replace('_', '-');
+        }
+    }
+
+    /** One sentence, and how bad it is. */
+    public record Reason(Verdict verdict, String text) {}
+
+    /** A member; all but its state is empty where it gave no report. */
+    public record Node(
+            String id,
+            String state,
+            List<SafetyReport.Hints> hints,
+            @Nullable AntiEntropyStatus antiEntropy) {}
+
+    /**
+     * The replicas of a partition by the largest N in use.
+     *
+     * @param comparedAt when one of them had last seen all others to be equal, or null
+     */
+    public record Partition(
+            int id,
+            List<String> replicas,
+            List<String> missing,
+            List<String> unverified,
+            @Nullable String comparedAt) {
+
+        /** How many of the first n are there and verified. */
+        long sound(int n) {
+            return replicas.stream()
+                    .limit(n)
+                    .filter(one -> !missing.contains(one) && !unverified.contains(one))
+                    .count();
+        }
+    }
+
+    /**
+     * Judges by the ring that reads go by.
+     *
+     * @param copies each N that keys are written with
+     */
+    public static Safety of(
+            Ring ring, SortedSet<Integer> copies, SortedMap<NodeId, Answer<SafetyReport>> answers) {
+        List<SafetyReport> reports =
+                answers.values().stream().map(Answer::report).filter(Objects::nonNull).toList();
+        int most = Math.min(copies.last(), ring.claimingMembers());
+        List<Partition> partitions =
+                ring.partitioner().all().stream()
+                        .map(one ->
+                                partition(
+                                        one.value(),
+                                        ring.preferenceList(one, most).primaries(),
+                                        answers,
+                                        reports))
+                        .toList();
+        List<Reason> reasons = new ArrayList<>();
+        copies.forEach(n -> judgeCopies(n, ring.claimingMembers(), partitions, reasons));
+        answers.forEach((id, answer) -> judgeMember(id, answer, partitions, reasons));
+        reasons.sort(Comparator.comparing(Reason::verdict).reversed());
+        return new Safety(
+                reasons.isEmpty() ? Verdict.SAFE : reasons.getFirst().verdict(),
+                reasons.stream().distinct().toList(),
+                answers.entrySet().stream().map(one -> node(one.getKey(), one.getValue())).toList(),
+                partitions);
+    }
+
+    private static Partition partition(
+            int id,
+            List<NodeId> replicas,
+            Map<NodeId, Answer<SafetyReport>> answers,
+            List<SafetyReport> reports) {
+        return new Partition(
+                id,
+                names(replicas, _ -> true),
+                names(
+                        replicas,
+                        one -> isMissing(answers.get(one)) || hasStopped(answers.get(one), id)),
+                names(
+                        replicas,
+                        one ->
+                                reports.stream()
+                                        .anyMatch(report ->
+                                                report.unverified()
+                                                        .getOrDefault(one.value(), Set.of())
+                                                        .contains(id))),
+                reports.stream()
+                        .map(report -> report.comparedAtMillis().get(id))
+                        .filter(Objects::nonNull)
+                        .max(Comparator.naturalOrder())
+                        .map(millis -> Instant.ofEpochMilli(millis).toString())
+                        .orElse(null));
+    }
+
+    private static List<String> names(List<NodeId> nodes, Predicate<NodeId> isMeant) {
+        return nodes.stream().filter(isMeant).map(NodeId::value).toList();
+    }
+
+    /** A member that refuses the question is there. */
+    private static boolean isMissing(@Nullable Answer<SafetyReport> answer) {
+        return answer == null
+                || (answer.state() != ReplicaState.OK && answer.state() != ReplicaState.FAILED);
+    }
+
+    private static boolean hasStopped(@Nullable Answer<SafetyReport> answer, int partition) {
+        SafetyReport report = answer == null ? null : answer.report();
+        return report != null && report.stoppedPartitions().contains(partition);
+    }
+
+    private static void judgeCopies(
+            int wanted, int members, List<Partition> partitions, List<Reason> reasons) {
+        int n = Math.min(wanted, members);
+        if (members == 1) {
+            reasons.add(
+                    new Reason(
+                            Verdict.AT_RISK,
+                            "One member holds all data, so there is no second copy."));
+        } else if (n < wanted) {
+            reasons.add(
+                    new Reason(
+                            Verdict.DEGRADED,
+                            "Keys are to have "
+                                    + wanted
+                                    + " copies, and only "
+                                    + n
+                                    + " members hold partitions."));
+        } else if (n == 1) {
+            reasons.add(
+                    new Reason(Verdict.SAFE, "Some keys have one copy, as their settings ask."));
+        }
+        long lacking = partitions.stream().filter(one -> 2 * one.sound(n) <= n).count();
+        if (lacking > 0) {
+            reasons.add(
+                    new Reason(
+                            Verdict.AT_RISK,
+                            "With N = "
+                                    + n
+                                    + ", no majority of the replicas is there and verified in "
+                                    + count(lacking, "partition")
+                                    + "."));
+        }
+    }
+
+    private static void judgeMember(
+            NodeId id,
+            Answer<SafetyReport> answer,
+            List<Partition> partitions,
+            List<Reason> reasons) {
+        String name = id.value();
+        long held = partitions.stream().filter(one -> one.replicas().contains(name)).count();
+        long unverified =
+                partitions.stream().filter(one -> one.unverified().contains(name)).count();
+        if (unverified > 0) {
+            reasons.add(
+                    new Reason(
+                            Verdict.DEGRADED,
+                            name
+                                    + " may lack writes in "
+                                    + count(unverified, "partition")
+                                    + " until it has been compared with the others."));
+        }
+        SafetyReport report = answer.report();
+        if (report != null) {
+            judgeReport(name, report, reasons);
+        } else if (isMissing(answer)) {
+            reasons.add(
+                    new Reason(
+                            held > 0 ? Verdict.DEGRADED : Verdict.SAFE,
+                            name
+                                    + " does not answer. It holds a replica of "
+                                    + count(held, "partition")
+                                    + "."));
+        } else {
+            reasons.add(
+                    new Reason(
+                            Verdict.UNKNOWN,
+                            name + " gives no report; it may run an older version."));
+        }
+    }
+
+    private static void judgeReport(String name, SafetyReport report, List<Reason> reasons) {
+        Consumer<String> degraded = text -> reasons.add(new Reason(Verdict.DEGRADED, name + text));
+        if (!report.ready()) {
+            degraded.accept(" is starting or stopping.");
+        }
+        if (!report.stoppedPartitions().isEmpty()) {
+            degraded.accept(" has a shard whose disk has failed.");
+        }
+        if (report.divergedUpdates() > 0) {
+            degraded.accept(
+                    " has refused "
+                            + count(report.divergedUpdates(), "update")
+                            + " that contradicted what it holds.");
+        }
+        if (report.full()) {
+            degraded.accept(" has a full disk, and refuses writes.");
+        }
+        for (SafetyReport.Hints hints : report.hints()) {
+            degraded.accept(
+                    " keeps " + count(hints.hints(), "hint") + " for " + hints.target() + ".");
+        }
+        StrongStatus strong = report.strong();
+        if (strong.lostPartitions() > 0) {
+            reasons.add(
+                    new Reason(
+                            Verdict.AT_RISK,
+                            name
+                                    + " finds too few replicas of the strong keys in "
+                                    + count(strong.lostPartitions(), "partition")
+                                    + "."));
+        } else if (strong.learningPartitions() > 0) {
+            degraded.accept(
+                    " is fetching the strong keys of "
+                            + count(strong.learningPartitions(), "partition")
+                            + ".");
+        }
+        if (strong.unrepairedKeys() > 0) {
+            degraded.accept(
+                    " could not repair " + count(strong.unrepairedKeys(), "strong key") + ".");
+        }
+    }
+
+    private static String count(long number, String thing) {
+        return number + " " + thing + (number == 1 ? "" : "s");
+    }
+
+    private static Node node(NodeId id, Answer<SafetyReport> answer) {
+        SafetyReport report = answer.report();
+        return report == null
+                ? new Node(id.value(), answer.stateName(), List.of(), null)
+                : new Node(id.value(), answer.stateName(), report.hints(), report.antiEntropy());
+    }
+}

@@ -1,0 +1,135 @@
+package coterie.http;
+
+import coterie.advice.Advice;
+import coterie.console.LoadReport;
+import coterie.console.MemberReports;
+import coterie.console.MemberReports.Answer;
+import coterie.console.Safety;
+import coterie.console.SafetyReport;
+import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.Credential;
+import coterie.replication.agreed.Grant;
+import coterie.replication.api.BucketProperties;
+import coterie.replication.cluster.ClusterView;
+import coterie.ring.NodeId;
+import io.vertx.core.WorkerExecutor;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What is put together from all members' reports: safety, load, the names of buckets, advice.
+ *
+ * @param worker one thread, so that this never takes more than a core or holds up the metrics; the
+ *     limit of requests bounds its queue
+ */
+record ReportRoutes(ClusterView cluster, MemberReports reports, WorkerExecutor worker) {
+
+    private record NodeLoad(String id, String state, @Nullable LoadReport load) {}
+
+    private record BucketName(String name, boolean strong) {}
+
+    /** Answers with a document that a worker makes of the reports. */
+    private <T> void answer(
+            HttpExchange exchange,
+            MemberReports.Topic<T> topic,
+            Function<SortedMap<NodeId, Answer<T>>, Object> document) {
+        reports.gather(
+                topic,
+                answers ->
+                        worker.executeBlocking(
+                                        () -> Json.bytes(document.apply(answers.get())), false)
+                                .onComplete(
+                                        bytes ->
+                                                exchange.onLoop(() ->
+                                                        exchange.end(
+                                                                200,
+                                                                HttpExchange.JSON_TYPE,
+                                                                bytes)),
+                                        failure ->
+                                                exchange.onLoop(() -> exchange.failed(failure))));
+    }
+
+    void safety(HttpExchange exchange) {
+        answer(
+                exchange,
+                SafetyReport.TOPIC,
+                answers -> Safety.of(cluster.ring(), copies(), answers));
+    }
+
+    private SortedSet<Integer> copies() {
+        AgreedState agreed = cluster.agreed();
+        SortedSet<Integer> copies = new TreeSet<>(Set.of(BucketProperties.DEFAULT.n()));
+        agreed.buckets().values().forEach(bucket -> copies.add(bucket.n()));
+        if (agreed.strong().areInUse()) {
+            copies.add(agreed.strong().copies());
+        }
+        return copies;
+    }
+
+    void load(HttpExchange exchange) {
+        answer(
+                exchange,
+                LoadReport.TOPIC,
+                answers -> {
+                    List<NodeLoad> nodes = new ArrayList<>();
+                    answers.forEach((id, answer) ->
+                            nodes.add(
+                                    new NodeLoad(id.value(), answer.stateName(), answer.report())));
+                    return Map.of("nodes", nodes);
+                });
+    }
+
+    /** The buckets that the caller may read. */
+    void buckets(HttpExchange exchange) {
+        Credential caller = exchange.report().caller();
+        answer(exchange, OwnReports.BUCKETS, answers -> buckets(answers.values(), caller));
+    }
+
+    private Object buckets(Collection<Answer<OwnReports.BucketNames>> answers, Credential caller) {
+        SortedSet<BucketName> buckets =
+                new TreeSet<>(
+                        Comparator.comparing(BucketName::name).thenComparing(BucketName::strong));
+        cluster.agreed()
+                .buckets()
+                .keySet()
+                .forEach(name -> buckets.add(new BucketName(name, false)));
+        boolean isComplete = true;
+        for (Answer<OwnReports.BucketNames> answer : answers) {
+            OwnReports.BucketNames names = answer.report();
+            isComplete &= names != null && names.complete();
+            if (names != null) {
+                names.ordinary().forEach(name -> buckets.add(new BucketName(name, false)));
+                names.strong().forEach(name -> buckets.add(new BucketName(name, true)));
+            }
+        }
+        buckets.removeIf(bucket -> !caller.may(Grant.Role.READ, bucket.name()));
+        return new TreeMap<>(Map.of("buckets", buckets, "complete", isComplete));
+    }
+
+    void advice(HttpExchange exchange, RequestTarget target) {
+        Advice.Wish wish = AdviceQuery.wish(target, cluster);
+        answer(
+                exchange,
+                OwnReports.SAMPLES,
+                answers ->
+                        Advice.of(
+                                wish,
+                                answers.values().stream()
+                                        .map(Answer::report)
+                                        .filter(Objects::nonNull)
+                                        .flatMap(Arrays::stream)
+                                        .toList()));
+    }
+}

@@ -1,0 +1,146 @@
+// The frame: asks for a token, polls the cluster while somebody looks, and shows one view at a time.
+/** @import {State, View} from "./types.js" */
+import { advisorView } from "./advisor.js";
+import { Problem, caller, hasToken, identify, json, keepToken } from "./api.js";
+import { changeView } from "./change.js";
+import { action, card, field, h, note, problem, show } from "./dom.js";
+import { keysView } from "./keys.js";
+import { loadView, remember } from "./load.js";
+import { protocolsView } from "./protocols.js";
+import { ringView } from "./ring.js";
+import { safetyView } from "./safety.js";
+import { trialView } from "./trial.js";
+import { VERDICTS, colour, count } from "./words.js";
+
+const POLL_MILLIS = 2_000;
+
+/** A larger ring is polled less often, so that a node's share of work stays the same. */
+const POLL_MILLIS_PER_PARTITION = 4;
+
+/** @typedef {{id: string, link: string, title: string, make: (poll: () => Promise<void>) => View, view?: View}} Page */
+
+/** @type {[Page, ...Page[]]} */
+const PAGES = [
+  { id: "ring", link: "Ring", title: "The ring", make: ringView },
+  { id: "safety", link: "Safety", title: "Is my data safe?", make: safetyView },
+  { id: "change", link: "Change", title: "Change the ring", make: changeView },
+  { id: "keys", link: "Keys", title: "Keys", make: keysView },
+  { id: "try", link: "Try N, R, W", title: "Try N, R and W", make: trialView },
+  { id: "load", link: "Load", title: "Load", make: loadView },
+  { id: "advisor", link: "Advisor", title: "Which R and W?", make: advisorView },
+  { id: "protocols", link: "Protocols", title: "Protocols, step by step", make: protocolsView },
+];
+
+const part = (/** @type {string} */ selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
+const page = () => PAGES.find((one) => `#${one.id}` === location.hash) ?? PAGES[0];
+
+/** @type {State | undefined} */
+let state;
+let needsToken = false;
+let turn = 0;
+let timer = 0;
+
+function open() {
+  const shown = page();
+  show(
+    part("nav"),
+    PAGES.map((one) => h("a", { href: `#${one.id}`, "aria-current": one === shown && "page" }, one.link)),
+  );
+  document.title = `${shown.title} · Coterie`;
+  if (needsToken) return;
+  show(part("h1"), shown.title);
+  if (!state) return;
+  shown.view ??= shown.make(poll);
+  part("#view").replaceChildren(shown.view.element);
+  shown.view.update?.(state);
+  shown.view.opened?.();
+}
+
+/** @returns {Promise<State>} */
+async function read() {
+  const [cluster, safety] = await Promise.all([json("v1/cluster"), json("v1/cluster/safety"), identify()]);
+  const ring = state && state.cluster.epoch === cluster.epoch ? state.ring : await json("v1/cluster/ring");
+  return { cluster, safety, ring };
+}
+
+async function poll() {
+  clearTimeout(timer);
+  if (needsToken) return;
+  const mine = ++turn;
+  try {
+    const [next, load] = await Promise.all([read(), json("v1/cluster/load")]);
+    if (mine !== turn) return;
+    remember(load);
+    arrived(next);
+  } catch (failure) {
+    if (mine !== turn) return;
+    if (failure instanceof Problem && failure.status === 401) return askForToken(failure);
+    show(part("#verdict"));
+    show(part("#trouble"), problem(failure), state && note("What you see is the last that it said."));
+  }
+  const pause = Math.max(POLL_MILLIS, POLL_MILLIS_PER_PARTITION * (state?.cluster.partitions ?? 0));
+  if (!document.hidden) timer = setTimeout(poll, pause);
+}
+
+/** @param {State} next */
+function arrived(next) {
+  const isFirst = !state;
+  state = next;
+  const { cluster, safety } = next;
+  cluster.members.forEach((one) => colour(one.id));
+  show(part("#trouble"));
+  show(part("#verdict"), h("a", { class: `badge ${safety.verdict}`, href: "#safety" }, VERDICTS[safety.verdict]));
+  show(part("#summary"), `${count(cluster.members.length, "member")} · epoch ${cluster.epoch}`);
+  show(
+    part("#caller"),
+    h("span", { class: "quiet" }, `${caller.name}: ${caller.roles.join(", ")} `),
+    hasToken()
+      ? h("button", { onclick: () => signIn(null) }, "Sign out")
+      : h("button", { onclick: () => askForToken(null) }, "Use a token"),
+  );
+  if (isFirst) {
+    open();
+    requestAnimationFrame(() => performance.mark("drawn"));
+  } else page().view?.update?.(next);
+}
+
+/** The page begins anew, so that nothing stays that another caller was shown. @param {?string} token */
+function signIn(token) {
+  keepToken(token);
+  location.reload();
+}
+
+/** @param {?Problem} refusal null where the caller may also go on without one */
+function askForToken(refusal) {
+  const messages = h("div", { role: "alert" }, refusal && hasToken() && problem(refusal));
+  const token = h("input", { type: "password", required: true, pattern: " *[!-~]+ *", autocomplete: "off" });
+  needsToken = true;
+  turn++;
+  keepToken(null);
+  document.querySelector("dialog")?.close();
+  for (const selector of ["#verdict", "#summary", "#caller", "#trouble"]) show(part(selector));
+  show(part("h1"), "Sign in");
+  part("#view").replaceChildren(
+    card(
+      refusal ? "This cluster needs a token" : "Use a token",
+      h(
+        "form",
+        { class: "row", onsubmit: action(messages, async () => signIn(token.value.trim())) },
+        field("Token", token),
+        h("button", { class: "primary" }, "Sign in"),
+        !refusal && h("button", { type: "button", onclick: () => signIn(null) }, "Go on without"),
+      ),
+      messages,
+      note("An admin makes one with ", h("code", {}, "coterie token create"), ". It is kept in this tab alone."),
+    ),
+  );
+  token.focus();
+}
+
+addEventListener("hashchange", () => {
+  open();
+  part("h1").focus();
+});
+document.addEventListener("visibilitychange", () => document.hidden || poll());
+open();
+poll();

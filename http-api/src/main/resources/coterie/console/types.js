@@ -1,0 +1,47 @@
+// The API's documents, for the type checker alone; no browser loads this file.
+
+/**
+ * @typedef {{id: string, http: ?string, peer: ?string, zone: ?string, weight: ?number, state: string,
+ *   voter: boolean, reachable: boolean, partitions: number}} Member
+ * @typedef {{copiesTotal: number, copiesLeft: number, handoversLeft: number, keys: number, bytes: number,
+ *   secondsLeft: ?number}} Progress
+ * @typedef {{kind: string, member: string, by?: string, step: string, cancelled: boolean, progress: ?Progress,
+ *   waitsFor: {member: string, to: string, silentSeconds: number}[]}} Change
+ * @typedef {{cluster: string, epoch: number, partitions: number, leader: ?string, members: Member[],
+ *   change: ?Change}} Cluster
+ * @typedef {{epoch: number, partitions: {id: number, preferenceList: string[], writesAlso?: string[]}[]}} Ring
+ * @typedef {{partition: number, primaries: string[], fallbacks: string[]}} PreferenceList
+ * @typedef {{partitionsMoved?: number, copies?: number, estimatedBytes?: ?number,
+ *   moves: {partition: number, from: string, to: string}[]}} Plan
+ * @typedef {"safe" | "unknown" | "degraded" | "at-risk"} Verdict
+ * @typedef {{round: number, running: boolean, exchangesDone: number, exchangesTotal: number,
+ *   keysRepaired: number}} Round
+ * @typedef {{id: number, replicas: string[], missing: string[], unverified: string[], comparedAt: ?string}} Partition
+ * @typedef {{target: string, hints: number, bytes: number, oldestAgeSeconds: number}} Hints
+ * @typedef {{verdict: Verdict, reasons: {verdict: Verdict, text: string}[], partitions: Partition[],
+ *   nodes: {id: string, state: string, hints: Hints[], antiEntropy: ?Round}[]}} Safety
+ * @typedef {{uptimeMillis: number, pid: number, processorMillis: number, reads: number, writes: number,
+ *   quorumFailures: number, overloaded: number, latency: {millis: number, requests: number}[]}} Counts
+ * @typedef {{nodes: {id: string, state: string, load: ?Counts}[]}} Load
+ * @typedef {{name: string, strong: boolean}} Bucket
+ * @typedef {{atMicros: number, from: string, to: string, step: string, answer?: string, micros?: number}} Step
+ * @typedef {{r: number, w: number, overlaps: boolean, stalePercent: number, readP99Millis: number,
+ *   writeP99Millis: number, check: ?{predictedPercent: number, sampledPercent: number, samples: number}}} Setting
+ * @typedef {{wish: {n: number}, samples: number, samplesNeeded: number, settings: Setting[],
+ *   cheapest: ?Setting}} Advice
+ * @typedef {{millis: string, from: string, to: ?string, lost: boolean, text: string}} PlayStep
+ * @typedef {{protocol: string, scenario: string, title: string, lanes: string[], steps: PlayStep[],
+ *   ending: PlayStep[]}} Play
+ */
+
+/**
+ * What the page knows of the cluster.
+ * @typedef {{cluster: Cluster, ring: Ring, safety: Safety}} State
+ */
+
+/**
+ * One view. It is made when it is first opened, and updated with each state while it is shown.
+ * @typedef {{element: HTMLElement, update?: (state: State) => void, opened?: () => void}} View
+ */
+
+export {};

@@ -1,0 +1,141 @@
+package coterie.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.console.MemberReports.Answer;
+import coterie.console.Safety.Verdict;
+import coterie.replication.api.Failure.ReplicaState;
+import coterie.replication.api.StrongStatus;
+import coterie.replication.repair.AntiEntropyStatus;
+import coterie.ring.Member;
+import coterie.ring.NodeId;
+import coterie.ring.Ring;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class SafetyTest {
+
+    private final SortedMap<NodeId, Answer<SafetyReport>> answers = new TreeMap<>();
+
+    private static SafetyReport report(
+            boolean full,
+            List<SafetyReport.Hints> hints,
+            Map<String, Set<Integer>> unverified,
+            StrongStatus strong) {
+        return new SafetyReport(
+                true,
+                full,
+                Set.of(),
+                0,
+                hints,
+                unverified,
+                Map.of(),
+                AntiEntropyStatus.NONE,
+                strong);
+    }
+
+    private void says(String member, SafetyReport report) {
+        answers.put(new NodeId(member), new Answer<>(ReplicaState.OK, report));
+    }
+
+    private void fails(String member, ReplicaState how) {
+        answers.put(new NodeId(member), new Answer<>(how, null));
+    }
+
+    /** Whoever has said nothing else is well. */
+    private Safety judged(int members, Integer... copies) {
+        List<Member> all =
+                IntStream.rangeClosed(1, members)
+                        .mapToObj(i -> Member.of(new NodeId("n" + i)))
+                        .toList();
+        all.forEach(one ->
+                answers.putIfAbsent(
+                        one.id(),
+                        new Answer<>(
+                                ReplicaState.OK,
+                                report(false, List.of(), Map.of(), StrongStatus.NONE))));
+        return Safety.of(Ring.founding(all, 8), new TreeSet<>(List.of(copies)), answers);
+    }
+
+    private static void assertIs(Safety safety, Verdict verdict, String firstReason) {
+        assertThat(safety.verdict()).isEqualTo(verdict);
+        assertThat(safety.reasons().getFirst().text()).contains(firstReason);
+    }
+
+    @Test
+    void allIsSafeWhereAllAreWell() {
+        assertThat(judged(4, 3).verdict()).isEqualTo(Verdict.SAFE);
+        assertThat(judged(4, 3).reasons()).isEmpty();
+    }
+
+    @Test
+    void oneMissingReplicaDegradesAndASecondThatIsUnverifiedPutsItsPartitionAtRisk() {
+        fails("n2", ReplicaState.TIMEOUT);
+        assertIs(
+                judged(3, 3),
+                Verdict.DEGRADED,
+                "n2 does not answer. It holds a replica of 8 partitions");
+
+        says("n1", report(false, List.of(), Map.of("n3", Set.of(5)), StrongStatus.NONE));
+
+        assertIs(judged(3, 3), Verdict.AT_RISK, "in 1 partition.");
+        assertThat(judged(3, 3).partitions().get(5).unverified()).containsExactly("n3");
+        assertThat(judged(3, 3).partitions().get(5).missing()).containsExactly("n2");
+    }
+
+    @Test
+    void eachNInUseIsJudgedByItself() {
+        assertIs(judged(3, 1, 3), Verdict.SAFE, "one copy");
+        fails("n2", ReplicaState.UNREACHABLE);
+
+        assertIs(judged(3, 1, 3), Verdict.AT_RISK, "N = 1");
+        assertIs(judged(3, 2, 3), Verdict.AT_RISK, "N = 2");
+    }
+
+    @Test
+    void tooFewMembersAreNotSafe() {
+        assertIs(judged(1, 3), Verdict.AT_RISK, "no second copy");
+        assertIs(judged(2, 3), Verdict.DEGRADED, "only 2 members");
+    }
+
+    @Test
+    void aDeadStandbyEndangersNothing() {
+        fails("n9", ReplicaState.UNREACHABLE);
+
+        assertIs(judged(3, 3), Verdict.SAFE, "n9 does not answer");
+    }
+
+    @Test
+    void anOlderVersionIsNeitherMissingNorVouchedFor() {
+        fails("n2", ReplicaState.FAILED);
+        fails("n3", ReplicaState.FAILED);
+        assertIs(judged(3, 3), Verdict.UNKNOWN, "n2 gives no report");
+
+        fails("n3", ReplicaState.UNREACHABLE);
+        assertIs(judged(3, 3), Verdict.UNKNOWN, "n2 gives no report");
+    }
+
+    @Test
+    void hintsFullDisksAndLostStrongKeysCount() {
+        says(
+                "n1",
+                report(
+                        false,
+                        List.of(new SafetyReport.Hints("n2", 3, 90, 7)),
+                        Map.of(),
+                        StrongStatus.NONE));
+        assertIs(judged(3, 3), Verdict.DEGRADED, "n1 keeps 3 hints for n2");
+
+        says("n1", report(true, List.of(), Map.of(), StrongStatus.NONE));
+        assertIs(judged(3, 3), Verdict.DEGRADED, "full disk");
+
+        says("n3", report(false, List.of(), Map.of(), new StrongStatus(0, 0, 2, 1)));
+        assertIs(judged(3, 3), Verdict.AT_RISK, "strong keys in 1 partition");
+    }
+}
