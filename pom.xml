@@ -55,6 +55,7 @@
         <nullaway.version>0.14.3</nullaway.version>
         <opentelemetry.version>1.69.1</opentelemetry.version>
         <picocli.version>4.7.7</picocli.version>
+        <selenium.version>4.53.0</selenium.version>
         <slf4j.version>2.0.17</slf4j.version>
         <spring-security.version>7.2.1</spring-security.version>
         <vertx.version>5.2.0</vertx.version>
@@ -213,6 +214,11 @@
                 <groupId>org.openjdk.jmh</groupId>
                 <artifactId>jmh-core</artifactId>
                 <version>${jmh.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>org.seleniumhq.selenium</groupId>
+                <artifactId>selenium-chrome-driver</artifactId>
+                <version>${selenium.version}</version>
             </dependency>
             <dependency>
                 <groupId>org.slf4j</groupId>

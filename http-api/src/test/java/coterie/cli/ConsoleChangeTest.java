@@ -1,0 +1,71 @@
+package coterie.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.config.Setting;
+import coterie.config.SettingSources;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** An operator adds a standby and replaces a dead node with nothing but the console. */
+class ConsoleChangeTest {
+
+    @ParameterizedTest
+    @EnumSource
+    void aDeadNodeIsReplaced(Browser.Hands hands, @TempDir Path folder) throws Exception {
+        try (Browser browser = new Browser();
+                ClusterHere cluster =
+                        new ClusterHere(
+                                folder, 3, new SettingSources().flag(Setting.RING_LEASE, "3s"))) {
+            cluster.run(0, "put", "carts", "ann", "tea", "--w", "all").printed();
+            browser.use(hands);
+            browser.open(cluster.url(0));
+            browser.press("Change");
+            try (NodeUnderTest standby = join(browser, folder)) {
+                assertThat(standby.line()).startsWith("ready");
+                browser.sees("n4 standby");
+                cluster.kill(1);
+                browser.sees("Degraded.*n2 active, unreachable");
+
+                beginAndCancelWhatWaitsForTheDead(browser);
+
+                browser.press("Replace n2");
+                browser.press("Show the plan");
+                browser.sees("8 replicas will be copied");
+                assertThat(cluster.run(0, "status").printed()).doesNotContain("under way");
+                browser.inspect("plan");
+                browser.press("Begin the change");
+                browser.sees("Safe 3 members.*n4 active");
+                assertThat(cluster.run(0, "get", "carts", "ann", "--replica", "n4").printed())
+                        .isEqualTo("tea");
+            }
+            assertThat(browser.complaints()).isEmpty();
+        }
+    }
+
+    /** Runs the command that the page gives. */
+    private static NodeUnderTest join(Browser browser, Path folder) {
+        List<Integer> ports = NodeUnderTest.freePorts(2);
+        browser.type("For clients", "127.0.0.1:" + ports.get(0));
+        browser.type("For peers", "127.0.0.1:" + ports.get(1));
+        browser.press("Copy the command");
+        browser.sees("Copied|Selected");
+        String command =
+                browser.text("pre").replace("./coterie ", "").replace("data/", folder + "/");
+        return NodeUnderTest.start(folder, (command + " --ring.lease 3s").split(" ", -1));
+    }
+
+    private static void beginAndCancelWhatWaitsForTheDead(Browser browser) throws IOException {
+        browser.press("Weight and zone n4");
+        browser.type("Weight", "1");
+        browser.press("Show the plan");
+        browser.press("Begin the change");
+        browser.sees("Under way: set n4.*Waits for n2 to (copy|compare)");
+        browser.inspect("change");
+        browser.press("Cancel the change");
+    }
+}

@@ -1,0 +1,135 @@
+package coterie.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.client.Codec;
+import java.io.IOException;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.openqa.selenium.Keys;
+
+/** The console shows and writes what clients have stored, whatever that is. */
+class ConsoleKeysTest extends ConsoleFixture {
+
+    private static final String HOSTILE =
+            "<script>document.title='ran'</script><img src=x onerror=alert(1)>";
+    private static final String HEBREW = "שלום עולם";
+
+    private void openKey(String bucket, String key) {
+        open("keys");
+        browser.press("carts");
+        browser.control("ann");
+        browser.type("Bucket", bucket);
+        browser.press(key);
+    }
+
+    @Test
+    void siblingsAreMergedAndAWriteThatCameMeanwhileStays() throws IOException {
+        put(
+                "kv/lists/shopping",
+                "application/json",
+                "{\"json\": [\"tea\"], \"id\": 12345678901234567890.10}");
+        put("kv/lists/shopping", "application/json", "[\"milk\", \"}\\\"\"]");
+        openKey("lists", "shopping");
+        browser.sees("2 siblings.*12345678901234567890.10");
+        browser.type("New value", "[\"tea\",\"milk\"]");
+        browser.inspect("siblings");
+        put("kv/lists/shopping", "application/json", "[ 98765432109876543210.0 ]\n");
+
+        browser.press("Write the merge");
+
+        browser.sees("Written. 2 siblings");
+        assertThat(get("kv/lists/shopping"))
+                .startsWith("300")
+                .contains("[\"tea\",\"milk\"]")
+                .doesNotContain("1234567890123");
+        browser.press(
+                "Keep only this, sibling " + (browser.text(".sibling").contains("98765") ? 1 : 2));
+        browser.sees("Written. One value");
+        assertThat(get("kv/lists/shopping")).isEqualTo("200 [ 98765432109876543210.0 ]\n");
+    }
+
+    @Test
+    void markupAndRightToLeftTextAreShownAsText() {
+        put("kv/odd/%3Cb%3Ea%2F..%2Fb+100%25%FF", "text/html", HOSTILE);
+        put("kv/odd/" + KeyParameters.encoded(HEBREW), "text/plain; charset=utf-8", HEBREW + " 1!");
+
+        openKey("odd", "<b>a/../b+100%25%FF");
+        browser.sees(Pattern.quote(HOSTILE));
+        assertThat(
+                        browser.run(
+                                "return document.querySelectorAll('main :is(script, img, b)').length"))
+                .isEqualTo(0L);
+
+        browser.press(HEBREW);
+        browser.sees(HEBREW + " 1!");
+        assertThat(browser.run("return getComputedStyle(document.querySelector('pre')).direction"))
+                .isEqualTo("rtl");
+        browser.type("Prefix", "<b>a/../b+");
+        ProcessCluster.await("the other key is gone", () -> !browser.offers(HEBREW));
+        browser.control("<b>a/../b+100%25%FF");
+    }
+
+    @Test
+    void aStoredPageRunsNoScriptInTheConsolesOrigin() {
+        for (String space : List.of("kv", "strong")) {
+            put(
+                    space + "/pages/p",
+                    "text/html",
+                    "<title>still</title>" + HOSTILE.replace("alert(1)", "1"));
+
+            browser.open(cluster.url(0) + "/v1/" + space + "/pages/p");
+
+            assertThat(browser.run("return document.title + ' ' + origin")).isEqualTo("still null");
+            assertThat(browser.complaints()).allMatch(complaint -> complaint.contains("sandbox"));
+        }
+    }
+
+    @Test
+    void aStrongKeyIsWrittenOnlyAtTheVersionThatWasShown() {
+        open("keys");
+        browser.press("accounts (strong)");
+        browser.press("ada");
+        String version =
+                cluster.client().strongBucket("accounts", Codec.TEXT).get("ada").join().version();
+        browser.sees("at version .?" + version);
+        put("strong/accounts/ada", "text/plain", "70");
+        browser.type("New value", "90");
+
+        browser.press("Write");
+        browser.sees("70 .*changed the key meanwhile");
+        assertThat(get("strong/accounts/ada")).isEqualTo("200 70");
+
+        browser.press("Write");
+        browser.sees("Written");
+        assertThat(get("strong/accounts/ada")).isEqualTo("200 90");
+        browser.press("Delete");
+        browser.confirm();
+        browser.sees("Deleted");
+        assertThat(get("strong/accounts/ada")).startsWith("404");
+    }
+
+    @Test
+    void anUntouchedValueIsWrittenAsItWas() {
+        put("kv/texts/mixed", "text/plain", "a\r\nb\nc\r");
+        openKey("texts", "mixed");
+
+        browser.press("Write");
+
+        browser.sees("Written");
+        assertThat(get("kv/texts/mixed")).isEqualTo("200 a\r\nb\nc\r");
+    }
+
+    @Test
+    void aTrialAsksBeforeItWritesToARealBucketAndReplacesNothingUnseen() {
+        put("kv/real/tea", "text/plain", "precious");
+        open("try");
+
+        browser.type("Bucket", "real" + Keys.ENTER);
+        browser.confirm();
+
+        browser.sees("Written");
+        assertThat(get("kv/real/tea")).startsWith("300").contains("precious");
+    }
+}
