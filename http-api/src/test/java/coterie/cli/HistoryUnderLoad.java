@@ -94,9 +94,10 @@ final class HistoryUnderLoad implements AutoCloseable {
         this.pace = Executors.newScheduledThreadPool(clients);
     }
 
-    /** From now on requests go to these nodes. */
+    /** From now on requests go to these nodes, and none is left at another. */
     void entry(int... nodes) {
         entries = nodes;
+        clients.forEach(Client::awaitRequest);
     }
 
     /** What follows belongs to a phase of this name. */
@@ -141,8 +142,10 @@ final class HistoryUnderLoad implements AutoCloseable {
             this.random = new SplittableRandom(number);
         }
 
+        synchronized void awaitRequest() {}
+
         @Override
-        public void run() {
+        public synchronized void run() {
             try {
                 int key = random.nextInt(keys);
                 if (key % clients == number && random.nextBoolean()) {
