@@ -56,11 +56,11 @@ function open() {
   shown.view.opened?.();
 }
 
-/** @returns {Promise<State>} */
-async function read() {
-  const [cluster, safety] = await Promise.all([json("v1/cluster"), json("v1/cluster/safety"), identify()]);
-  const ring = state && state.cluster.epoch === cluster.epoch ? state.ring : await json("v1/cluster/ring");
-  return { cluster, safety, ring };
+/** What this node knows without asking the others. */
+async function readOwn() {
+  const readRing = () => json("v1/cluster/ring");
+  const [cluster, known] = await Promise.all([json("v1/cluster"), state?.ring ?? readRing(), identify()]);
+  return { cluster, ring: known.epoch === cluster.epoch ? known : await readRing() };
 }
 
 async function poll() {
@@ -68,10 +68,14 @@ async function poll() {
   if (needsToken) return;
   const mine = ++turn;
   try {
-    const [next, load] = await Promise.all([read(), json("v1/cluster/load")]);
+    const own = await readOwn();
+    if (mine !== turn) return;
+    // The first picture does not wait for the other members, one of which may be slow.
+    if (!state) arrived({ ...own, safety: null });
+    const [safety, load] = await Promise.all([json("v1/cluster/safety"), json("v1/cluster/load")]);
     if (mine !== turn) return;
     remember(load);
-    arrived(next);
+    arrived({ ...own, safety });
   } catch (failure) {
     if (mine !== turn) return;
     if (failure instanceof Problem && failure.status === 401) return askForToken(failure);
@@ -89,7 +93,10 @@ function arrived(next) {
   const { cluster, safety } = next;
   cluster.members.forEach((one) => colour(one.id));
   show(part("#trouble"));
-  show(part("#verdict"), h("a", { class: `badge ${safety.verdict}`, href: "#safety" }, VERDICTS[safety.verdict]));
+  show(
+    part("#verdict"),
+    safety && h("a", { class: `badge ${safety.verdict}`, href: "#safety" }, VERDICTS[safety.verdict]),
+  );
   show(part("#summary"), `${count(cluster.members.length, "member")} · epoch ${cluster.epoch}`);
   show(
     part("#caller"),

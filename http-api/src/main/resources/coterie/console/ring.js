@@ -27,7 +27,7 @@ function arc(id, partitions, radius) {
 /** @param {State} state @param {number} id */
 function partitionOf({ ring, safety }, id) {
   const { preferenceList: replicas = [], writesAlso = [] } = ring.partitions[id] ?? {};
-  const { missing = [], unverified = [] } = safety.partitions[id] ?? {};
+  const { missing = [], unverified = [] } = safety?.partitions[id] ?? {};
   const stateOf = (/** @type {string} */ node) =>
     missing.includes(node) ? "missing" : unverified.includes(node) ? "unverified" : "";
   const sound = replicas.filter((node) => !stateOf(node)).length;
@@ -37,6 +37,7 @@ function partitionOf({ ring, safety }, id) {
     ...replicas.filter(stateOf).map((node) => `${node} is ${stateOf(node)}`),
     ...others.map((node) => `also written to ${node}`),
   ];
+  if (!safety) return { replicas, stateOf, band: "quiet", words: ["asking its replicas"] };
   return { replicas, stateOf, band: others.length > 0 && health !== "at-risk" ? "moving" : health, words };
 }
 

@@ -81,6 +81,7 @@ export function safetyView(poll) {
     ),
     update({ safety }) {
       compare.disabled = !may("admin");
+      if (!safety) return show(answer, note("Asking the members …"));
       show(
         answer,
         card(

@@ -35,8 +35,8 @@
  */
 
 /**
- * What the page knows of the cluster.
- * @typedef {{cluster: Cluster, ring: Ring, safety: Safety}} State
+ * What the page knows of the cluster; its safety is null until the members have first answered.
+ * @typedef {{cluster: Cluster, ring: Ring, safety: ?Safety}} State
  */
 
 /**

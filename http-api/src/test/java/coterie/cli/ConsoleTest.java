@@ -38,7 +38,7 @@ class ConsoleTest extends ConsoleFixture {
     @Test
     void theRingShowsWhereAKeyIsThatIsHoveredOrFocused() throws IOException {
         open("ring");
-        browser.sees("n4 default active 8 1");
+        browser.sees("all sound.*n4 default active 8 1");
         browser.type("Bucket", "carts");
         browser.hover("bob");
         browser.sees(sentenceOf("bob"));
