@@ -20,6 +20,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +28,6 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -43,12 +43,17 @@ public final class SimulatedDisk {
     @SuppressWarnings("ArrayRecordComponent") // compared by nobody
     private record Before(Table table, byte[] key, byte @Nullable [] row) {}
 
+    private record Place(Table table, ByteBuffer key) {}
+
     private final Map<Table, NavigableMap<byte[], byte[]>> tables = empty();
     private final Map<Table, NavigableMap<byte[], byte[]>> durable = empty();
     private final NavigableMap<byte[], byte[]> undamaged = new TreeMap<>(Arrays::compareUnsigned);
 
-    /** Cells last logged with the bytes they had, which do not show whether the log has drained. */
-    private final Set<byte[]> rewritten = new TreeSet<>(Arrays::compareUnsigned);
+    /**
+     * Rows last logged with bytes that they had before, which do not show whether the log has
+     * drained.
+     */
+    private final Set<Place> rewritten = new HashSet<>();
 
     private final SimulatedSpace space = new SimulatedSpace();
     private final SimulatedLog log = new SimulatedLog(space, this::logged);
@@ -192,7 +197,7 @@ public final class SimulatedDisk {
         // Between the pieces of a drain the log still holds what the tables have taken.
         return !table(Table.SHARD).containsKey(Tables.UNFINISHED_KEY)
                 && Arrays.equals(durable(table).get(key), table(table).get(key))
-                && !(table == Table.CELLS && rewritten.contains(key));
+                && !rewritten.contains(new Place(table, ByteBuffer.wrap(key)));
     }
 
     /** Loses a record, as if it had never been. Returns whether there was one in the tables. */
@@ -327,10 +332,14 @@ public final class SimulatedDisk {
     private void put(Table table, byte[] key, byte @Nullable [] row) {
         if (table == Table.RECORDS) {
             undamaged.remove(key);
-        } else if (table == Table.CELLS && Arrays.equals(durable(table).get(key), row)) {
-            rewritten.add(key);
-        } else if (table == Table.CELLS) {
-            rewritten.remove(key);
+        }
+        Place place = new Place(table, ByteBuffer.wrap(key));
+        if (row != null
+                && (Arrays.equals(durable(table).get(key), row)
+                        || Arrays.equals(table(table).get(key), row))) {
+            rewritten.add(place);
+        } else {
+            rewritten.remove(place);
         }
         if (row == null) {
             durable(table).remove(key);
