@@ -67,7 +67,8 @@ final class AdviseCommand extends DocumentCommand {
         }
         JsonNode wish = advice.path("wish");
         console.line(
-                "R=%s W=%s is the cheapest of N=%s with %s %% of the reads fresh %s ms after a write, by %s sampled writes"
+                ("R=%s W=%s is the cheapest of N=%s with %s %% of the reads fresh %s ms after a write,"
+                                + " by %s sampled writes")
                         .formatted(
                                 cheapest.path("r"),
                                 cheapest.path("w"),

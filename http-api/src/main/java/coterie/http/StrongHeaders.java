@@ -181,7 +181,8 @@ final class StrongHeaders {
         if (headers.contains(FENCE)) {
             throw RequestRefused.badRequest(
                     FENCE
-                            + " goes with a request to one strong key or a transaction, not with an ordinary key, a listing or a snapshot");
+                            + " goes with a request to one strong key or a transaction,"
+                            + " not with an ordinary key, a listing or a snapshot");
         }
     }
 

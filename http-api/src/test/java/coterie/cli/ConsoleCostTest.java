@@ -65,7 +65,7 @@ class ConsoleCostTest {
                         (Long)
                                 Objects.requireNonNull(
                                         browser.run(
-                                                "return Math.round(performance.getEntriesByName('drawn')[0].startTime)"));
+                                                "return performance.getEntriesByName('drawn')[0].startTime | 0"));
                 double watched = share(cluster);
 
                 System.out.printf(

@@ -45,7 +45,8 @@ class ConsoleTest extends ConsoleFixture {
         browser.inspect("ring");
 
         String colours =
-                "return new Set([...document.querySelectorAll('.ring path')].map((one) => one.classList[0]).filter((name) => /c\\d/.test(name))).size";
+                "return new Set([...document.querySelectorAll('.ring path')]"
+                        + ".map((one) => one.classList[0]).filter((name) => /c\\d/.test(name))).size";
         assertThat(browser.run(colours)).isEqualTo(4L);
         browser.press("Colour by zone");
         assertThat(browser.run(colours)).isEqualTo(1L);
