@@ -366,6 +366,11 @@ public final class Node
     }
 
     @Override
+    public boolean isVouchedFor() {
+        return roles.isVouchedFor();
+    }
+
+    @Override
     public void tellOwnOldestHint() {
         repair.tellOwnOldestHint();
     }

@@ -182,4 +182,8 @@ final class NodeRoles {
     boolean knowsItsAge() {
         return guard == null || guard.isSettled();
     }
+
+    boolean isVouchedFor() {
+        return guard == null || guard.isVouchedFor();
+    }
 }

@@ -68,6 +68,7 @@ public final class RollbackGuard {
     private boolean isForgetting;
     private boolean hasForgotten;
     private volatile boolean isSettled;
+    private volatile boolean isVouchedFor;
 
     /**
      * @param epoch of the ring that this node goes by
@@ -100,6 +101,14 @@ public final class RollbackGuard {
      */
     public boolean isSettled() {
         return isSettled;
+    }
+
+    /**
+     * Whether a member, if there is any, has said what it remembers, and that is dealt with. No
+     * waiting stands in for this. From any thread.
+     */
+    public boolean isVouchedFor() {
+        return isVouchedFor;
     }
 
     /** The member can be told something; perhaps again, since it may have lost its disk. */
@@ -176,6 +185,7 @@ public final class RollbackGuard {
             silent.removeAll(gone);
         }
         isSettled |= !isForgetting && (silent.isEmpty() || waitedNanos >= PATIENCE_NANOS);
+        isVouchedFor = !isForgetting && (!heard.isEmpty() || port.others().isEmpty());
     }
 
     /**

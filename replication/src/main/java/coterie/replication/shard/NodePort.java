@@ -19,6 +19,9 @@ public interface NodePort {
     /** Whether the node knows by now if its folder was rolled back. */
     boolean knowsItsAge();
 
+    /** Whether it has that knowledge from another member, and not from waiting in vain. */
+    boolean isVouchedFor();
+
     /**
      * Asks the member for what is agreed on: it is said to go by a newer ring. Any number of calls
      * cost one question at a time.

@@ -188,6 +188,11 @@ public final class ShardContext {
         return node.knowsItsAge();
     }
 
+    /** See {@link NodePort#isVouchedFor}. */
+    public boolean isVouchedFor() {
+        return node.isVouchedFor();
+    }
+
     /** Has all shards of this node know the age of its oldest hint. */
     public void tellOwnOldestHint() {
         node.tellOwnOldestHint();

@@ -189,7 +189,6 @@ final class KeyProposer implements Proposer.Port {
         @Override
         public void over() {
             if (proposer.isAsking(question)) {
-
                 owner.waits(key, true);
                 beginAgainAfter(0);
             }

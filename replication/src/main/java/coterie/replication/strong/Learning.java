@@ -99,7 +99,7 @@ final class Learning {
      * @param next hears how long to wait before the next step
      */
     void step(LongConsumer next) {
-        if (!shard.knowsItsAge()) {
+        if (!StrongKeySpace.mayTakePart(shard)) {
             // The folder may turn out to be an old copy, and all that it learned would be void.
             shard.environment().after(0, () -> pause(next));
             return;

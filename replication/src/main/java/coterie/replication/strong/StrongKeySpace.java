@@ -7,6 +7,7 @@ import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.register.Electorate;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
+import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.PreferenceList;
@@ -30,6 +31,21 @@ final class StrongKeySpace {
             throw new IllegalStateException("no quorum is known before the copies are agreed on");
         }
         return terms.copies();
+    }
+
+    /**
+     * Whether this node's registers may be trusted. An old folder has forgotten its promises, and
+     * only another member can tell; waiting for one costs nothing where each quorum needs one.
+     */
+    static boolean mayTakePart(ShardContext shard) {
+        return shard.knowsItsAge()
+                && shard.rings().agreed().strong().areAgreed()
+                && (shard.isVouchedFor() || hasOneCopy(shard));
+    }
+
+    private static boolean hasOneCopy(ShardContext shard) {
+        List<Member> members = shard.rings().topology().reads().members();
+        return copies(shard) == 1 || members.stream().filter(Member::claims).count() == 1;
     }
 
     static boolean isSettled(ShardContext shard) {

@@ -109,7 +109,7 @@ final class StrongReplica {
         if (!request.epoch().equals(shard.epoch())) {
             return new Reply.Refused(request.id(), shard.epoch(), Reason.OTHER_EPOCH);
         }
-        return shard.knowsItsAge() && shard.rings().agreed().strong().areAgreed()
+        return StrongKeySpace.mayTakePart(shard)
                 ? null
                 : new Reply.Refused(request.id(), shard.epoch(), Reason.NOT_READY);
     }
@@ -118,7 +118,6 @@ final class StrongReplica {
         Acceptors acceptors = Acceptors.now(shard);
         PartitionState partition = acceptors.partition(own);
         if (partition == null) {
-
             return Optional.empty();
         }
         Answer answer = acceptors.of(partition, ofKey).answer(request.question());

@@ -22,7 +22,17 @@ record Intents(Task task) {
     }
 
     private void inspect(Key key, Consumer<Seen> listener) {
-        task.insist(key, StrongRequest.Inspect.INSPECT, outcome -> listener.accept((Seen) outcome));
+        task.insist(
+                key,
+                StrongRequest.Inspect.INSPECT,
+                outcome -> {
+                    if (outcome instanceof Seen seen) {
+                        listener.accept(seen);
+                    } else {
+                        // Only a faulty peer says anything else, and it is not to end this shard.
+                        task.retry(() -> inspect(key, listener));
+                    }
+                });
     }
 
     /** The same, where the register was just read. */

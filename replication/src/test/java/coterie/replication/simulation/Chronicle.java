@@ -230,7 +230,7 @@ final class Chronicle {
         }
     }
 
-    /** A node that lost its disk begins with what another one knows, which may lag behind. */
+    /** A node that lost its disk, or has an old copy of it, may begin behind where it was. */
     void beginsAnew(NodeId node) {
         reached.remove(node);
     }

@@ -1,8 +1,10 @@
 package coterie.replication.simulation;
 
+import coterie.replication.rollback.Lives;
 import coterie.ring.Key;
 import coterie.storage.Collect;
 import coterie.storage.Held;
+import coterie.storage.codec.MalformedException;
 import coterie.storage.core.SimulatedDisk;
 import java.util.BitSet;
 import java.util.List;
@@ -31,6 +33,7 @@ final class OldCopies {
     private @Nullable Machine copied;
     private List<SimulatedDisk> copies = List.of();
     private byte[] lives = {};
+    private @Nullable StateDisk agreement;
     private Map<Key, BitSet> gone = new TreeMap<>();
 
     OldCopies(Cluster cluster, Wipes wipes, SplittableRandom random) {
@@ -53,8 +56,44 @@ final class OldCopies {
         }
         machine.crash();
         machine.putBack(copies, lives);
+        if (agreement != null) {
+            machine.keepAgreement(agreement);
+            cluster.chronicle().beginsAnew(machine.id());
+        }
         cluster.scenario().keys().forEach(key -> cluster.promises(key).countOnNoQuorum());
         return machine;
+    }
+
+    /**
+     * The same where nodes make promises, which a copy breaks until its node knows that it is old.
+     * So a machine starts anew once it is copied, and the copy is put back when all others remember
+     * that: whomever it reaches first will tell it.
+     */
+    @Nullable Machine strikeWhereAllRemember() {
+        Machine machine = copied;
+        if (machine == null) {
+            copy();
+            if (copied != null) {
+                copied.crash();
+                copied.start();
+            }
+            return null;
+        }
+        Lives old = decoded(lives);
+        return cluster.machines().stream()
+                        .filter(other -> other != machine)
+                        .allMatch(
+                                other -> decoded(other.lives().found()).outdate(machine.id(), old))
+                ? strike()
+                : null;
+    }
+
+    private static Lives decoded(byte[] lives) {
+        try {
+            return Lives.decode(lives);
+        } catch (MalformedException e) {
+            throw new AssertionError(e);
+        }
     }
 
     private void copy() {
@@ -65,6 +104,8 @@ final class OldCopies {
             copied = machine;
             copies = machine.disks().copies();
             lives = machine.lives().found();
+            StateDisk agreed = machine.agreement();
+            agreement = agreed == null ? null : new StateDisk(agreed.found());
             gone = gone();
         }
     }

@@ -25,6 +25,7 @@ class StrongKeysSimulationTest {
     private static final int CHANGES = 3;
 
     private final Set<Event> seen = EnumSet.noneOf(Event.class);
+    private final Set<Mishap> mishaps = EnumSet.noneOf(Mishap.class);
 
     private void run(long first, long last) {
         List<String> wrong = new ArrayList<>();
@@ -33,7 +34,9 @@ class StrongKeysSimulationTest {
         long committed = 0;
         for (long seed = first; seed <= last; seed++) {
             List<StrongPlot> plots = new ArrayList<>();
-            seen.addAll(run(seed, plots).marks().keySet());
+            Simulation.Result result = run(seed, plots);
+            seen.addAll(result.marks().keySet());
+            mishaps.addAll(result.mishaps());
             StrongPlot plot = plots.getFirst();
             for (String one : plot.finish()) {
                 wrong.add("seed " + seed + ": " + one);
@@ -67,6 +70,7 @@ class StrongKeysSimulationTest {
         run(1, SEEDS);
 
         assertThat(seen).containsAll(CoverageTest.OF_STRONG_KEYS);
+        assertThat(mishaps).contains(Mishap.DISK_PUT_BACK);
     }
 
     @Test

@@ -19,6 +19,7 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongStatus;
 import coterie.replication.message.RegisterRequest;
+import coterie.replication.message.Remembered;
 import coterie.replication.register.Register;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
@@ -208,6 +209,29 @@ class StrongRepairTest {
 
         assertThat(read(troupe, "n2", "k")).isEqualTo("v");
         assertThat(troupe.node("n2").strongKeys().strongStatus()).isEqualTo(StrongStatus.NONE);
+    }
+
+    @Test
+    void anOldFolderThatNoMemberHasAnsweredYetCountsInNoQuorum() {
+        change(troupe, "n1", "k", "old");
+        troupe.stop("n1");
+        Troupe.Folder backup = troupe.copy("n1");
+        start(troupe, "n1");
+        troupe.crash("n2");
+        change(troupe, "n1", "k", "new");
+        List.of("n1", "n3").forEach(troupe::crash);
+        troupe.putBack("n1", backup);
+        troupe.onArrival(
+                (to, message) -> !(message instanceof Remembered && to.equals(Troupe.id("n1"))));
+        List.of("n1", "n2").forEach(node -> start(troupe, node));
+        troupe.pass(10_000);
+
+        assertThat(read(troupe, "n2", "k")).isEqualTo("QuorumNotMet");
+
+        troupe.onArrival((_, _) -> true);
+        start(troupe, "n3");
+        troupe.pass(10_000);
+        assertThat(read(troupe, "n2", "k")).isEqualTo("new");
     }
 
     @Test
