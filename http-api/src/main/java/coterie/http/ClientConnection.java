@@ -41,13 +41,26 @@ final class ClientConnection {
         this.address = address;
         this.share = share;
         this.slowTimeout = slowTimeout;
-
         this.cutOff = cutOff;
         this.heads = new HeldHeads(channel, share.heads(), slowTimeout, this::cutOff);
     }
 
     void attach() {
         channel.attr(KEY).set(this);
+        var _ = channel.closeFuture().addListener(_ -> heads.count());
+    }
+
+    static @Nullable ClientConnection on(Channel channel) {
+        return channel.attr(KEY).get();
+    }
+
+    /** Nothing was read yet. */
+    void begins() {
+        HeldFrames.attach(channel, heads);
+    }
+
+    /** The handshake of TLS, if there is one, is over. */
+    void speaksHttp() {
         heads.attach();
     }
 

@@ -5,8 +5,6 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.Channel;
-import io.vertx.core.http.HttpConnection;
-import io.vertx.core.net.impl.ConnectionBase;
 import java.net.InetSocketAddress;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -72,9 +70,13 @@ final class Clients {
                         .register(registry);
     }
 
-    /** Counts a new connection until it is closed. */
-    void opened(HttpConnection connection) {
-        Channel channel = ((ConnectionBase) connection).channel();
+    /** A connection counts from the first time that it is asked for until it is closed. */
+    ClientConnection of(Channel channel) {
+        ClientConnection known = ClientConnection.on(channel);
+        return known == null ? count(channel) : known;
+    }
+
+    private ClientConnection count(Channel channel) {
         String address =
                 channel.remoteAddress() instanceof InetSocketAddress remote
                         ? remote.getAddress().getHostAddress()
@@ -111,6 +113,7 @@ final class Clients {
         } else {
             client.cutOff();
         }
+        return client;
     }
 
     private Share part() {

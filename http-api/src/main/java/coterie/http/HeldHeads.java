@@ -34,6 +34,9 @@ final class HeldHeads extends ChannelInboundHandlerAdapter {
     /** An unfinished head may be all short lines, each of which is a header in memory already. */
     private static final int UNFINISHED_FACTOR = 32;
 
+    /** A decoder's buffer doubles as it fills. */
+    private static final int BUFFER_FACTOR = 2;
+
     /** So much is not counted, so that an ordinary request never meets the limit here. */
     private static final int FREE_BYTES = 4_096;
 
@@ -44,6 +47,7 @@ final class HeldHeads extends ChannelInboundHandlerAdapter {
     private final Allowance allowance;
     private final Duration slowTimeout;
     private final Runnable cutOff;
+    private long framedBytes;
     private long undecodedBytes;
     private long decodedBytes;
     private long countedBytes;
@@ -62,7 +66,6 @@ final class HeldHeads extends ChannelInboundHandlerAdapter {
     }
 
     void attach() {
-        var _ = channel.closeFuture().addListener(_ -> count());
         ChannelHandlerContext decoder = channel.pipeline().context(HttpRequestDecoder.class);
         if (decoder != null) {
             channel.pipeline()
@@ -128,7 +131,13 @@ final class HeldHeads extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** A request has come over HTTP/2, whose decoder holds none back. */
+    /** The decoders of TLS and HTTP/2 hold so many more bytes back, or fewer. */
+    void heldBelow(long bytes) {
+        framedBytes += bytes;
+        count();
+    }
+
+    /** A request has come over HTTP/2, which has none waiting behind another. */
     void multiplexed(MultiMap headers) {
         List<Map.Entry<String, String>> lines = headers.entries();
         hold(
@@ -154,12 +163,14 @@ final class HeldHeads extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private void count() {
+    /** Brings the allowance and the time-out up to date. */
+    void count() {
         if (isReading) {
             return;
         }
         long unfinished =
-                (long) UNFINISHED_FACTOR * Math.clamp(undecodedBytes, 0, HttpApi.MAX_HEADER_BYTES);
+                (long) UNFINISHED_FACTOR * Math.clamp(undecodedBytes, 0, HttpApi.MAX_HEADER_BYTES)
+                        + BUFFER_FACTOR * framedBytes;
         long more =
                 (channel.isOpen() ? Math.max(0, unfinished + decodedBytes - FREE_BYTES) : 0)
                         - countedBytes;

@@ -12,6 +12,7 @@ import coterie.ring.ClusterId;
 import coterie.telemetry.Spans;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
+import io.netty.channel.Channel;
 import io.netty.channel.RecvByteBufAllocator;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.codec.http.TooLongHttpLineException;
@@ -159,12 +160,17 @@ public final class HttpApi {
                 .requestHandler(this::handle)
                 .invalidRequestHandler(this::handleInvalid)
                 .connectionHandler(connection -> {
-                    if (connection instanceof ConnectionBase base) {
-                        base.channel().config().setRecvByteBufAllocator(READS);
-                    }
+                    Channel channel = ((ConnectionBase) connection).channel();
+                    channel.config().setRecvByteBufAllocator(READS);
                     opened.accept(connection);
-                    clients.opened(connection);
+                    clients.of(channel).speaksHttp();
                 });
+    }
+
+    /** Counts a connection on which nothing was read yet, so that its TLS has limits, too. */
+    public void accepted(Channel channel) {
+        channel.config().setRecvByteBufAllocator(READS);
+        clients.of(channel).begins();
     }
 
     /** How many requests have begun and not ended. */

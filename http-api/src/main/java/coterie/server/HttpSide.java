@@ -43,7 +43,11 @@ final class HttpSide {
 
     /** Binds the port on the first loops, and tells which it is. */
     Future<Integer> listen(HostPort address, List<ShardLoop> loops, int count) {
-        Future<Integer> bound = listen(address, loops.getFirst().context());
+        Context first = loops.getFirst().context();
+        Future<Integer> bound =
+                listen(address, first)
+                        .onSuccess(
+                                port -> WatchedPorts.of(first.owner()).watch(port, api::accepted));
         for (ShardLoop loop : loops.subList(1, count)) {
             bound =
                     bound.compose(

@@ -11,8 +11,7 @@ final class Loops {
 
     static {
         // Vert.x's own resolver reads /etc/hosts once, and knows nothing of nsswitch.conf. The
-        // system's
-        // sees names that come later, or change.
+        // system's sees names that come later, or change.
         System.setProperty("vertx.disableDnsResolver", "true");
     }
 
@@ -20,7 +19,7 @@ final class Loops {
 
     /** A Vert.x of so many event loops, and little else: no file cache, few workers. */
     static Vertx vertx(int loops) {
-        return Vertx.vertx(
+        VertxOptions options =
                 new VertxOptions()
                         .setEventLoopPoolSize(loops)
                         .setWorkerPoolSize(2)
@@ -28,7 +27,8 @@ final class Loops {
                         .setFileSystemOptions(
                                 new FileSystemOptions()
                                         .setFileCachingEnabled(false)
-                                        .setClassPathResolvingEnabled(false)));
+                                        .setClassPathResolvingEnabled(false));
+        return Vertx.builder().with(options).withTransport(new WatchedPorts()).build();
     }
 
     static int count(Vertx vertx) {

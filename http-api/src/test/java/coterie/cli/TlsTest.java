@@ -1,6 +1,7 @@
 package coterie.cli;
 
 import static coterie.cli.ProcessCluster.await;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,6 +17,7 @@ import coterie.security.CertificateRenewal;
 import coterie.security.Certificates;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -27,6 +29,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.DoublePredicate;
 import java.util.function.Function;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
@@ -35,6 +38,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A cluster with TLS on both ports, as its operator and its clients meet it. */
 class TlsTest {
+
+    private static final String HELD_BYTES = "coterie_http_held_bytes";
 
     @TempDir private Path folder;
     private final Authority nodes = Authority.named("nodes");
@@ -171,6 +176,53 @@ class TlsTest {
                     http.send(request.GET().build(), HttpResponse.BodyHandlers.ofByteArray());
             assertThat(read.version()).isEqualTo(HttpClient.Version.HTTP_2);
             assertThat(read.body()).hasSize(1 << 20);
+        }
+    }
+
+    private void awaitMetric(ClusterHere cluster, String name, DoublePredicate isRight)
+            throws Exception {
+        ApiClient client =
+                new ApiClient(
+                        ApiClient.builder(cluster.url(0)).trust(folder.resolve("ca.pem")).build());
+        await(
+                name + " is right",
+                () ->
+                        isRight.test(
+                                Scrape.of(new String(client.get("/metrics").body(), UTF_8))
+                                        .sum(name, "")));
+    }
+
+    @Test
+    void anUnfinishedHandshakeCountsAsAHead() throws Exception {
+        try (ClusterHere cluster = new ClusterHere(folder, 1, settings());
+                Socket slow = new Socket("127.0.0.1", URI.create(cluster.url(0)).getPort())) {
+            slow.getOutputStream().write(Crowd.unfinishedRecord());
+
+            awaitMetric(cluster, HELD_BYTES, value -> value > 16_000);
+            slow.shutdownOutput();
+            awaitMetric(cluster, HELD_BYTES, value -> value == 0);
+        }
+    }
+
+    @Test
+    void anUnfinishedHeadOfHttp2IsCutOffAndAFinishedOneHoldsNothing() throws Exception {
+        try (ClusterHere cluster =
+                        new ClusterHere(folder, 1, settings().flag(Setting.SLOW_TIMEOUT, "2s"));
+                HttpClient http = HttpClient.newBuilder().sslContext(trusting()).build();
+                Socket slow = new Socket("127.0.0.1", URI.create(cluster.url(0)).getPort())) {
+            // The head takes two frames, and the body many.
+            HttpRequest large =
+                    HttpRequest.newBuilder(URI.create(cluster.url(0) + "/v1/kv/b/k"))
+                            .header("Padding", "~".repeat(20_000))
+                            .PUT(HttpRequest.BodyPublishers.ofByteArray(new byte[300_000]))
+                            .build();
+            assertThat(http.send(large, HttpResponse.BodyHandlers.discarding()).statusCode())
+                    .isEqualTo(204);
+
+            Crowd.secured(trusting(), "h2", Crowd.unfinishedHead()).begin(slow);
+
+            awaitMetric(cluster, "coterie_http_cut_off_total", value -> value == 1);
+            awaitMetric(cluster, HELD_BYTES, value -> value == 0);
         }
     }
 
