@@ -54,7 +54,7 @@ public record Quorums(Map<Setting, String> values, boolean isStrong) {
     }
 
     /** The same for strong keys, or for ordinary ones. */
-    Quorums strong(boolean isSo) {
+    public Quorums strong(boolean isSo) {
         return new Quorums(values, isSo);
     }
 

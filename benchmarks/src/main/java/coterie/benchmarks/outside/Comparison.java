@@ -22,6 +22,7 @@ final class Comparison {
     static final String BUCKET = "last";
 
     private static final String COTERIE = "Coterie";
+    private static final String STRONG = "Coterie, strong keys";
     private static final double TAIL_SHARE = .6;
 
     private final Ground ground;
@@ -86,7 +87,38 @@ final class Comparison {
                         "merging",
                         "Each read followed by a write that merges what it found",
                         under(Mix.M, List.of(siblings, coterie)));
-        return List.of(mixed, writes, reads, single, merging, tail, disk());
+        List<Section> sections =
+                new ArrayList<>(List.of(mixed, writes, reads, single, merging, tail, disk()));
+        sections.addAll(strongKeys());
+        return sections;
+    }
+
+    /** Of the other stores only etcd is linearizable. */
+    private List<Section> strongKeys() throws IOException, InterruptedException {
+        Ground.Case strong = load(STRONG, coterie.trial().subject(), BUCKET);
+        strong = strong.with(strong(Mix.A)).loaded();
+        ground.heat(strong);
+        List<Ground.Case> etcd = stores.stream().filter(one -> one.name().equals("etcd")).toList();
+        List<Section> sections = new ArrayList<>();
+        for (Mix mix : List.of(Mix.W, Mix.C)) {
+            List<Ground.Case> cases = new ArrayList<>(List.of(strong.with(strong(mix))));
+            cases.addAll(under(mix, etcd));
+            cases.addAll(under(mix, List.of(coterie)));
+            String kind = mix == Mix.W ? "writes" : "reads";
+            sections.add(compared("strong-" + kind, "Linearizable " + kind, cases));
+        }
+        return sections;
+    }
+
+    private Variant strong(Mix mix) {
+        Variant usual = strict(STRONG, mix, 2);
+        return new Variant(
+                STRONG,
+                mix,
+                usual.distribution(),
+                usual.clients(),
+                0,
+                usual.quorums().strong(true));
     }
 
     /**

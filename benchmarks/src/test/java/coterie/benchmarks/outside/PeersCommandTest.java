@@ -36,11 +36,12 @@ class PeersCommandTest {
                 .contains(
                         "Cassandra: not installed (`mvn ",
                         "times the bare server",
-                        "| Coterie, siblings kept | ")
+                        "| Coterie, siblings kept | ",
+                        "| Coterie, strong keys | ")
                 .containsAnyOf("times etcd", "etcd: not installed")
                 .containsAnyOf("times Redis", "Redis: not installed");
         assertThat(Files.readAllLines(folder.resolve("peers.csv")))
-                .filteredOn(line -> line.startsWith("mixed,"))
+                .filteredOn(line -> line.startsWith("mixed,") || line.startsWith("strong-"))
                 .as("no request fails, and each read finds its value")
                 .isNotEmpty()
                 .allMatch(line -> line.endsWith(",\"\""));
