@@ -4,14 +4,16 @@ import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.util.AttributeKey;
+import io.netty.util.concurrent.ImmediateEventExecutor;
 import io.vertx.core.Vertx;
 import io.vertx.core.impl.transports.NioTransport;
 import io.vertx.core.internal.VertxInternal;
 import io.vertx.core.net.TcpConfig;
 import io.vertx.core.transport.Transport;
 import java.net.InetSocketAddress;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -21,16 +23,27 @@ import org.jspecify.annotations.Nullable;
  */
 final class WatchedPorts extends NioTransport implements Transport {
 
-    private final Map<Integer, Consumer<Channel>> watchers = new ConcurrentHashMap<>();
+    private static final AttributeKey<Consumer<Channel>> WATCHER =
+            AttributeKey.valueOf("coterie.watcher");
+
+    private final ChannelGroup listening = new DefaultChannelGroup(ImmediateEventExecutor.INSTANCE);
 
     /** Those of a Vert.x that {@link Loops} has made. */
     static WatchedPorts of(Vertx vertx) {
         return (WatchedPorts) ((VertxInternal) vertx).transport();
     }
 
-    /** The watcher is told on the connection's event loop, before anything is read. */
+    /**
+     * The watcher is told on the connection's event loop, before anything is read. A socket that is
+     * bound later, to the same port of another address, is not watched.
+     */
     void watch(int port, Consumer<Channel> watcher) {
-        watchers.put(port, watcher);
+        for (Channel socket : listening) {
+            if (socket.localAddress() instanceof InetSocketAddress bound
+                    && bound.getPort() == port) {
+                socket.attr(WATCHER).set(watcher);
+            }
+        }
     }
 
     @Override
@@ -39,13 +52,17 @@ final class WatchedPorts extends NioTransport implements Transport {
         bootstrap.handler(
                 new ChannelInboundHandlerAdapter() {
                     @Override
-                    public void channelRead(ChannelHandlerContext port, Object accepted) {
-                        int number = ((InetSocketAddress) port.channel().localAddress()).getPort();
-                        Consumer<Channel> watcher = watchers.get(number);
+                    public void handlerAdded(ChannelHandlerContext socket) {
+                        listening.add(socket.channel());
+                    }
+
+                    @Override
+                    public void channelRead(ChannelHandlerContext socket, Object accepted) {
+                        Consumer<Channel> watcher = socket.channel().attr(WATCHER).get();
                         if (watcher != null) {
                             ((Channel) accepted).pipeline().addLast(new Herald(watcher));
                         }
-                        port.fireChannelRead(accepted);
+                        socket.fireChannelRead(accepted);
                     }
                 });
     }

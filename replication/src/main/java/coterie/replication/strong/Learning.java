@@ -10,7 +10,6 @@ import coterie.replication.register.PartitionState;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
-import coterie.ring.MemberState;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.CellListener;
@@ -106,7 +105,7 @@ final class Learning {
         }
         if (isLost() && StrongKeySpace.isLossAccepted(shard)) {
             salvages = true;
-            sources.removeIf(this::isGivenUp);
+            sources.removeIf(member -> StrongKeySpace.isGivenUp(shard, member));
             needed = sources.size();
         }
         if (needed <= 0) {
@@ -122,10 +121,6 @@ final class Learning {
                                         id, epoch, partition, positions.get(source), salvages));
     }
 
-    private boolean isGivenUp(NodeId member) {
-        return shard.rings().agreed().membership().states().get(member) == MemberState.REMOVED;
-    }
-
     private void heard(NodeId source, @Nullable Reply reply, LongConsumer next) {
         if (reply instanceof RegisterReply.Registers page && page.epoch().equals(epoch)) {
             lacking.remove(source);
@@ -134,7 +129,7 @@ final class Learning {
         }
         if (reply instanceof Reply.Refused refused
                 ? refused.reason() == Reason.STORAGE_FAILED
-                : isGivenUp(source)) {
+                : StrongKeySpace.isGivenUp(shard, source)) {
             lacking.add(source);
         }
         sources.add(sources.remove());

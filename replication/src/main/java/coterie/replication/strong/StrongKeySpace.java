@@ -7,7 +7,7 @@ import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.register.Electorate;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
-import coterie.ring.Member;
+import coterie.ring.MemberState;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.PreferenceList;
@@ -40,12 +40,20 @@ final class StrongKeySpace {
     static boolean mayTakePart(ShardContext shard) {
         return shard.knowsItsAge()
                 && shard.rings().agreed().strong().areAgreed()
-                && (shard.isVouchedFor() || hasOneCopy(shard));
+                && (shard.isVouchedFor() || isAlone(shard));
     }
 
-    private static boolean hasOneCopy(ShardContext shard) {
-        List<Member> members = shard.rings().topology().reads().members();
-        return copies(shard) == 1 || members.stream().filter(Member::claims).count() == 1;
+    /** A member that is being removed will never answer. */
+    private static boolean isAlone(ShardContext shard) {
+        return copies(shard) == 1
+                || shard.rings().topology().reads().members().stream()
+                                .filter(member -> member.claims() && !isGivenUp(shard, member.id()))
+                                .count()
+                        == 1;
+    }
+
+    static boolean isGivenUp(ShardContext shard, NodeId member) {
+        return shard.rings().agreed().membership().states().get(member) == MemberState.REMOVED;
     }
 
     static boolean isSettled(ShardContext shard) {

@@ -235,6 +235,23 @@ class StrongRepairTest {
     }
 
     @Test
+    void theLastOfTwoWaitsForNoAnswerOfTheOneThatIsRemoved() {
+        Troupe pair = StrongTroupe.founded(2);
+        change(pair, "n1", "k", "v");
+        List.of("n1", "n2").forEach(pair::crash);
+        start(pair, "n1");
+
+        pair.begin(new RingChange.Remove(Troupe.id("n2"), true));
+        pair.allMayFetch();
+        pair.pass(20_000);
+
+        assertThat(pair.fetchesLeft()).isZero();
+        pair.advance();
+        pair.advance();
+        assertThat(read(pair, "n1", "k")).isEqualTo("v");
+    }
+
+    @Test
     void whatOnlyAnOldFolderHoldsIsSalvaged() {
         change(troupe, "n1", "k", "old");
         troupe.stop("n1");
