@@ -1,6 +1,7 @@
 package coterie.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import coterie.storage.lmdb.DurableFile;
 import java.io.IOException;
@@ -12,9 +13,11 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +37,7 @@ record ClusterExport(
         long bytes) {
 
     private static final String INDEX = "export.json";
+    private static final ObjectReader READER = new JsonMapper().readerFor(ClusterExport.class);
 
     /** The keys of one bucket and kind. */
     record Part(String bucket, boolean strong) {
@@ -44,12 +48,32 @@ record ClusterExport(
 
     /** Null where the folder has none. */
     static @Nullable ClusterExport in(Path folder) throws IOException {
+        Path index = folder.resolve(INDEX);
         try {
-            return new JsonMapper()
-                    .readValue(Files.readAllBytes(folder.resolve(INDEX)), ClusterExport.class);
+            return read(Files.readAllBytes(index), index);
         } catch (NoSuchFileException _) {
             return null;
         }
+    }
+
+    static ClusterExport read(byte[] json, Path index) {
+        try {
+            ClusterExport export = READER.readValue(json);
+            if (export != null && export.isSound()) {
+                return export;
+            }
+        } catch (IOException _) {
+            // It is refused below, like one that is JSON and makes no sense.
+        }
+        throw new ProblemException(
+                "bad-request: " + index + " is no index that export-all has written");
+    }
+
+    private boolean isSound() {
+        return Stream.of(cluster, properties, parts, lengths).allMatch(Objects::nonNull)
+                && lengths.size() <= parts.size()
+                && lengths.stream().allMatch(Objects::nonNull)
+                && parts.stream().allMatch(part -> part != null && part.bucket() != null);
     }
 
     /** Asks every member, since each knows only the buckets of its own keys. */

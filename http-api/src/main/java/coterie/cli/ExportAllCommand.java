@@ -1,6 +1,5 @@
 package coterie.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -8,7 +7,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -68,23 +66,17 @@ final class ExportAllCommand implements Subcommand {
                                 System.err.println(
                                         export.title(number) + ": " + file.size() + " bytes");
                             });
-            // A majority of primaries, since a single one or a stand-in may lack keys.
+            // All primaries, since a request may have been acknowledged by a single one.
             ExportCommand.export(
                     part.strong() ? api : api.with("Coterie-Quorum", "strict"),
                     part.space(),
                     new KeyPages(part.bucket()),
-                    readsAll(export, part) ? "all" : "quorum",
+                    "all",
                     new ExportCommand.Output(
                             bytes -> unchecked(() -> out.write(bytes)),
                             resumes ? export.after() : null,
                             paged));
         }
-    }
-
-    /** A bucket with a w of its own may have acknowledged what no majority holds. */
-    private static boolean readsAll(ClusterExport export, ClusterExport.Part part) {
-        JsonNode own = export.properties().get(part.bucket());
-        return own != null && !Set.of("quorum", "all").contains(own.path("w").asText());
     }
 
     private interface Writing {

@@ -250,4 +250,42 @@ class BackupTest {
             assertFilled(to);
         }
     }
+
+    @Test
+    void anExportHasKeysOfASingleCopyAndNamesAnIndexThatIsNotItsOwn() throws Exception {
+        Path dump = folder.resolve("dump");
+        try (ClusterHere cluster = new ClusterHere(folder, 3, quick())) {
+            Bucket<String> single = values(cluster.client().with("Coterie-N", "1"));
+            IntStream.range(0, KEYS).forEach(i -> single.add("k" + i, "v").join());
+
+            cluster.run(0, "export-all", dump).printed();
+
+            ClusterExport export = Objects.requireNonNull(ClusterExport.in(dump));
+            assertThat(Files.readAllLines(export.file(dump, 0))).hasSize(KEYS);
+            Files.writeString(dump.resolve("export.json"), "{}");
+            assertThat(cluster.run(0, "import-all", dump).err())
+                    .contains("export.json is no index");
+        }
+    }
+
+    @Test
+    void backupsThatDoNotBelongThereAreRefused() throws Exception {
+        try (ClusterHere cluster = new ClusterHere(folder, 3, quick());
+                ClusterHere other = new ClusterHere(folder.resolve("other"), 1, quick())) {
+            String own = backUp(cluster, 2).toString();
+            String foreign = backUp(other, 0).toString();
+            assertThat(restoreWhole("n3", List.of(own, own)).err()).contains("of the same node");
+            assertThat(restoreWhole("n3", List.of(own, foreign)).err())
+                    .contains("different clusters or rings");
+            lose(cluster);
+            String token = cluster.run(0, "token", "create", "root", "--role=admin").printed();
+            String root = "--token-file=" + Files.writeString(folder.resolve("token"), token);
+
+            assertThat(cluster.run(0, "restore", own, "--data", folder.resolve("n3"), root).err())
+                    .contains("from before the first token");
+            assertThat(other.run(0, "restore", own, "--data", folder.resolve("n3")).err())
+                    .containsAnyOf("another cluster", "no member");
+            assertThat(folder.resolve("n3")).doesNotExist();
+        }
+    }
 }

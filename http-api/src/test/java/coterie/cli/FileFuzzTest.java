@@ -1,6 +1,7 @@
 package coterie.cli;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.config.Identity;
 import coterie.config.InvalidSettingException;
@@ -8,11 +9,15 @@ import coterie.config.SettingSources;
 import coterie.config.Settings;
 import coterie.ring.property.Fuzz;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.CharConversionException;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -68,5 +73,38 @@ class FileFuzzTest {
                     },
                     InvalidSettingException.class);
         }
+    }
+
+    @Test
+    void packedFilesAreReadOrRefused() throws IOException {
+        ByteArrayOutputStream members = new ByteArrayOutputStream();
+        for (String text : List.of("id\n", "1\n".repeat(50))) {
+            try (OutputStream member = new GZIPOutputStream(members)) {
+                member.write(text.getBytes(ISO_8859_1));
+            }
+        }
+        Fuzz.bytes(
+                _ -> members.toByteArray(),
+                bytes -> {
+                    try (PackedFile packed = new PackedFile(new ByteArrayInputStream(bytes))) {
+                        packed.transferTo(OutputStream.nullOutputStream());
+                    }
+                },
+                CharConversionException.class);
+    }
+
+    @Test
+    void anExportsIndexIsReadOrRefused() {
+        String sound =
+                "{'cluster':'c','properties':{'b':{'n':2}},'parts':[{'bucket':'b','strong':true}],"
+                        + "'lengths':[7],'after':null,'bytes':0}";
+        Fuzz.bytes(
+                _ -> sound.replace("'", "\"").getBytes(ISO_8859_1),
+                bytes -> {
+                    ClusterExport export = ClusterExport.read(bytes, Path.of("index"));
+                    assertThat(export.done()).isBetween(0, export.parts().size());
+                    export.parts().forEach(part -> assertThat(part.bucket()).isNotNull());
+                },
+                ProblemException.class);
     }
 }
