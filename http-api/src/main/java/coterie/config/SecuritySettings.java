@@ -25,6 +25,11 @@ public record SecuritySettings(
         boolean localHostsOnly,
         boolean isInsecure) {
 
+    /** Whether clients may prove who they are by a certificate. */
+    public boolean takesCertificates() {
+        return tls != null && tls.clientCa() != null;
+    }
+
     static SecuritySettings read(SettingValues values) {
         return new SecuritySettings(
                 tls(values),

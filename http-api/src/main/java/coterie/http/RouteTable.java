@@ -135,7 +135,7 @@ final class RouteTable {
         routes.at("/v1/cluster/cancel", on(POST, ADMIN, whileOpen(members::cancel)));
         routes.at("/v1/cluster/accept-loss", on(POST, ADMIN, whileOpen(members::acceptLoss)));
 
-        TokenRoutes tokens = new TokenRoutes(parts.cluster(), proposals);
+        TokenRoutes tokens = new TokenRoutes(parts.cluster(), proposals, parts.security());
         routes.at("/v1/caller", on(GET, STATUS, bare(TokenRoutes::caller)));
         routes.at("/v1/tokens", on(GET, ADMIN, bare(tokens::list)));
         routes.at(

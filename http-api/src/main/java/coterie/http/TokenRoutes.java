@@ -1,6 +1,7 @@
 package coterie.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import coterie.config.SecuritySettings;
 import coterie.replication.agreed.Command;
 import coterie.replication.agreed.Credential;
 import coterie.replication.agreed.Grant;
@@ -13,7 +14,7 @@ import java.util.Map;
 import java.util.Set;
 
 /** {@code /v1/tokens}: who may do what, on which the members agree. */
-record TokenRoutes(ClusterView cluster, Proposals proposals) {
+record TokenRoutes(ClusterView cluster, Proposals proposals, SecuritySettings security) {
 
     private static final int MAX_BODY_BYTES = 4_096;
     private static final String SUBJECT = "who may do what";
@@ -55,7 +56,17 @@ record TokenRoutes(ClusterView cluster, Proposals proposals) {
                 bytes -> {
                     JsonNode body = Json.object(bytes);
                     Credential wished = credential(name, body);
-                    if (body.path("certificate").asBoolean() || name.equals(Credential.ANONYMOUS)) {
+                    boolean isCertificate = body.path("certificate").asBoolean();
+                    if (isCertificate && !security.takesCertificates()) {
+                        // As the first admin, it would lock everybody out.
+                        throw new RequestRefused(
+                                Problem.of(
+                                        ProblemCode.CONFLICT,
+                                        "no client can show the certificate of '"
+                                                + name
+                                                + "' here, since this node has no tls.client-ca"));
+                    }
+                    if (isCertificate || name.equals(Credential.ANONYMOUS)) {
                         add(exchange, wished, Map.of());
                         return;
                     }

@@ -16,10 +16,15 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -163,6 +168,32 @@ class AccessTest {
         }
         assertThat(Duration.ofNanos(System.nanoTime() - begun).toMillis())
                 .isGreaterThanOrEqualTo(15 * Authentication.FIRST_DELAY_MILLIS);
+    }
+
+    @Test
+    void anAddressThatKeepsGuessingASecretIsNotHashedFor() {
+        String wrong = create("root", "admin").replaceFirst(".{8}$", "AAAAAAAA");
+        List<Integer> statuses = new ArrayList<>();
+        try (ExecutorService guessers = Executors.newVirtualThreadPerTaskExecutor()) {
+            IntStream.range(0, 40)
+                    .mapToObj(_ ->
+                            CompletableFuture.supplyAsync(
+                                    () -> api.request("GET", "/v1/node", wrong).status(), guessers))
+                    .toList()
+                    .forEach(status -> statuses.add(status.join()));
+        }
+
+        assertThat(statuses).containsOnly(401, 429);
+    }
+
+    @Test
+    void aCertificateThatNoClientCouldShowGetsNoRole() {
+        assertProblem(
+                api.put("/v1/tokens/ops", "{\"roles\":[\"admin\"],\"certificate\":true}"),
+                409,
+                "conflict",
+                "tls.client-ca");
+        assertThat(api.request("GET", "/v1/node").status()).isEqualTo(200);
     }
 
     @Test
