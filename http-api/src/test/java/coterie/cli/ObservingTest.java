@@ -20,9 +20,11 @@ import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -212,6 +214,41 @@ class ObservingTest {
                     .endsWith("ann ticket-7 PUT /v1/buckets/b 200")
                     .anyMatch(line -> line.contains("ann [admin:*]"));
             assertThat(node.errors()).contains("ticket-7").doesNotContain(secret, token, "$2a$");
+        }
+    }
+
+    private static String explainRead(String url, String path) {
+        return String.valueOf(
+                Coterie.builder(url)
+                        .attempts(1)
+                        .build()
+                        .with("Coterie-Explain", "true")
+                        .with("Coterie-Timeout-Ms", "800")
+                        .send(Request.of("GET", path))
+                        .join()
+                        .header("Coterie-Explanation"));
+    }
+
+    /** The node asks one of the two that stand still, and the other once that one is late. */
+    @Test
+    void anExplanationShowsTheHedgeOfARead() {
+        try (ProcessCluster cluster = new ProcessCluster(folder, 3, "--partitions=4").startAll()) {
+            List<NodeUnderTest> others =
+                    Stream.of(1, 2)
+                            .map(node -> Objects.requireNonNull(cluster.process(node)))
+                            .toList();
+            for (String path : List.of("/v1/kv/b/k", "/v1/strong/b/k")) {
+                cluster.client(0).request("PUT", path, Map.of(), new byte[1]).successful();
+                ProcessCluster.await(
+                        "the node's own answer counts",
+                        () -> !explainRead(cluster.url(0), path).contains("unverified"));
+
+                others.forEach(NodeUnderTest::pause);
+                String explanation = explainRead(cluster.url(0), path);
+                others.forEach(NodeUnderTest::resume);
+
+                assertThat(explanation).as(path).contains("\"hedge\"");
+            }
         }
     }
 }

@@ -121,7 +121,12 @@ final class Poll extends Operation implements Calls.Asker<RegisterReply.Said> {
 
     /** Lets the listener ask others after so long, unless the poll is over by then. */
     void hedgeAfter(long nanos) {
-        after(nanos, listener::askMore);
+        after(
+                nanos,
+                () -> {
+                    tracer().noted(shard().self(), "hedge");
+                    listener.askMore();
+                });
     }
 
     private RegisterRequest.Ask request(long id, Question question) {
