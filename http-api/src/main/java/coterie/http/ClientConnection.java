@@ -56,7 +56,7 @@ final class ClientConnection {
 
     /** Nothing was read yet. */
     void begins() {
-        HeldFrames.attach(channel, heads);
+        HeldFrames.attach(channel, heads::heldBelow);
     }
 
     /** The handshake of TLS, if there is one, is over. */

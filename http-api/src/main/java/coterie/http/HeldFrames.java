@@ -6,6 +6,9 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.util.concurrent.Future;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
 
 /**
  * Tells {@link HeldHeads} how many bytes the decoder behind it holds back, since the rest of their
@@ -16,7 +19,7 @@ abstract sealed class HeldFrames extends ChannelInboundHandlerAdapter {
     /** So many bytes tell a frame's length and kind, in either protocol. */
     private static final int HEADER_BYTES = 5;
 
-    private final HeldHeads heads;
+    private final LongConsumer held;
     private long header;
     private int headerBytesSeen;
     private int bodyBytesLeft;
@@ -24,22 +27,25 @@ abstract sealed class HeldFrames extends ChannelInboundHandlerAdapter {
     private long keptBytes;
 
     /**
+     * @param held hears how many more bytes are held, or fewer
      * @param prefaceBytes come before the first frame
      */
-    private HeldFrames(HeldHeads heads, int prefaceBytes) {
-        this.heads = heads;
+    private HeldFrames(LongConsumer held, int prefaceBytes) {
+        this.held = held;
         this.bodyBytesLeft = prefaceBytes;
         this.headerBytesSeen = prefaceBytes == 0 ? 0 : HEADER_BYTES;
     }
 
     /** Counts on both sides of the connection's TLS, if it has any and has read nothing yet. */
-    static void attach(Channel channel, HeldHeads heads) {
+    static void attach(Channel channel, LongConsumer held) {
         ChannelHandlerContext context = channel.pipeline().context(SslHandler.class);
         if (context != null) {
             SslHandler tls = (SslHandler) context.handler();
+            BooleanSupplier isHttp2 =
+                    () -> ApplicationProtocolNames.HTTP_2.equals(tls.applicationProtocol());
             channel.pipeline()
-                    .addBefore(context.name(), "records", new OfTls(heads, tls))
-                    .addAfter(context.name(), "frames", new OfHttp2(heads, tls));
+                    .addBefore(context.name(), "records", new OfTls(held, tls.handshakeFuture()))
+                    .addAfter(context.name(), "frames", new OfHttp2(held, isHttp2));
         }
     }
 
@@ -56,7 +62,7 @@ abstract sealed class HeldFrames extends ChannelInboundHandlerAdapter {
         follow(bytes);
         long more = keptBytes + frameBytes - before;
         if (more != 0) {
-            heads.heldBelow(more);
+            held.accept(more);
         }
         if (context.channel().isOpen()) {
             context.fireChannelRead(message);
@@ -88,19 +94,19 @@ abstract sealed class HeldFrames extends ChannelInboundHandlerAdapter {
 
     /** Forgets what was kept beyond the end of its frame. */
     final void release() {
-        heads.heldBelow(-keptBytes);
+        held.accept(-keptBytes);
         keptBytes = 0;
     }
 
     /** A record has a type, a version and a length (RFC 8446, §5.1). */
-    private static final class OfTls extends HeldFrames {
+    static final class OfTls extends HeldFrames {
 
-        private final SslHandler tls;
+        private final Future<?> handshake;
 
-        OfTls(HeldHeads heads, SslHandler tls) {
-            super(heads, 0);
-            this.tls = tls;
-            var _ = tls.handshakeFuture().addListener(_ -> release());
+        OfTls(LongConsumer held, Future<?> handshake) {
+            super(held, 0);
+            this.handshake = handshake;
+            var _ = handshake.addListener(_ -> release());
         }
 
         @Override
@@ -111,7 +117,7 @@ abstract sealed class HeldFrames extends ChannelInboundHandlerAdapter {
         /** A message of the handshake may have many records. */
         @Override
         boolean isContinued(long header) {
-            return !tls.handshakeFuture().isDone();
+            return !handshake.isDone();
         }
     }
 
@@ -119,23 +125,23 @@ abstract sealed class HeldFrames extends ChannelInboundHandlerAdapter {
      * A frame has a length, a type, flags and a stream (RFC 9113, §4.1); the stream counts as part
      * of its body here.
      */
-    private static final class OfHttp2 extends HeldFrames {
+    static final class OfHttp2 extends HeldFrames {
 
         private static final int PREFACE_BYTES = 24;
         private static final int HEADERS = 1;
         private static final int CONTINUATION = 9;
         private static final int END_HEADERS = 4;
 
-        private final SslHandler tls;
+        private final BooleanSupplier isSpoken;
 
-        OfHttp2(HeldHeads heads, SslHandler tls) {
-            super(heads, PREFACE_BYTES);
-            this.tls = tls;
+        OfHttp2(LongConsumer held, BooleanSupplier isSpoken) {
+            super(held, PREFACE_BYTES);
+            this.isSpoken = isSpoken;
         }
 
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
-            if (ApplicationProtocolNames.HTTP_2.equals(tls.applicationProtocol())) {
+            if (isSpoken.getAsBoolean()) {
                 super.channelRead(context, message);
             } else {
                 context.pipeline().remove(this);

@@ -125,7 +125,7 @@ record TransactionRecord(long digest, Version attempt, Status status, List<Key> 
                 keys.add(decodeKey(in));
             }
             return new TransactionRecord(digest, attempt, status, keys);
-        } catch (MalformedException e) {
+        } catch (MalformedException | IllegalArgumentException e) {
             throw new IllegalStateException("a sound record that makes no sense", e);
         }
     }

@@ -1,0 +1,19 @@
+package coterie.replication.lock;
+
+import coterie.ring.property.Fuzz;
+import coterie.storage.codec.MalformedException;
+import coterie.storage.version.Content;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+class LockFuzzTest {
+
+    @Test
+    void aLockIsReadOrRefused() {
+        LockState held = new LockState(300, true, "owner", Duration.ofSeconds(10), 1);
+        Fuzz.bytes(
+                _ -> held.encode().bytes(),
+                bytes -> LockState.decode(new Content("", bytes)),
+                MalformedException.class);
+    }
+}

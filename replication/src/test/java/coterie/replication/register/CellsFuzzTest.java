@@ -1,0 +1,36 @@
+package coterie.replication.register;
+
+import coterie.ring.property.Fuzz;
+import coterie.storage.codec.Input;
+import coterie.storage.codec.MalformedException;
+import coterie.storage.codec.Output;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+/** What strong keys keep in cells is read, or refused. */
+class CellsFuzzTest {
+
+    private static final Ballot BALLOT = new Ballot(2, 300, 7);
+
+    private static byte[] bytes(Consumer<Output> encoder) {
+        Output out = new Output();
+        encoder.accept(out);
+        return out.toBytes();
+    }
+
+    @Test
+    void cellsAreReadOrRefused() {
+        PartitionState partition = PartitionState.founding(2, PartitionState.Part.MEMBER);
+        Register register =
+                new Register(
+                        2, BALLOT, BALLOT, true, Register.Knowledge.WHOLE, State.absent(BALLOT));
+        Fuzz.bytes(
+                _ -> bytes(out -> RegisterCodec.encode(out, register)),
+                bytes -> RegisterCodec.decodeRegister(new Input(bytes)),
+                MalformedException.class);
+        Fuzz.bytes(
+                _ -> bytes(out -> RegisterCodec.encode(out, partition)),
+                bytes -> RegisterCodec.decodePartition(new Input(bytes)),
+                MalformedException.class);
+    }
+}
