@@ -17,6 +17,7 @@ import coterie.security.CertificateRenewal;
 import coterie.security.Certificates;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -195,7 +196,10 @@ class TlsTest {
     @Test
     void anUnfinishedHandshakeCountsAsAHead() throws Exception {
         try (ClusterHere cluster = new ClusterHere(folder, 1, settings());
-                Socket slow = new Socket("127.0.0.1", URI.create(cluster.url(0)).getPort())) {
+                Socket slow =
+                        new Socket(
+                                InetAddress.getLoopbackAddress(),
+                                URI.create(cluster.url(0)).getPort())) {
             slow.getOutputStream().write(Crowd.unfinishedRecord());
 
             awaitMetric(cluster, HELD_BYTES, value -> value > 16_000);
@@ -209,7 +213,10 @@ class TlsTest {
         try (ClusterHere cluster =
                         new ClusterHere(folder, 1, settings().flag(Setting.SLOW_TIMEOUT, "2s"));
                 HttpClient http = HttpClient.newBuilder().sslContext(trusting()).build();
-                Socket slow = new Socket("127.0.0.1", URI.create(cluster.url(0)).getPort())) {
+                Socket slow =
+                        new Socket(
+                                InetAddress.getLoopbackAddress(),
+                                URI.create(cluster.url(0)).getPort())) {
             // The head takes two frames, and the body many.
             HttpRequest large =
                     HttpRequest.newBuilder(URI.create(cluster.url(0) + "/v1/kv/b/k"))
