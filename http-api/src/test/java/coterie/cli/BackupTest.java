@@ -284,7 +284,7 @@ class BackupTest {
             assertThat(cluster.run(0, "restore", own, "--data", folder.resolve("n3"), root).err())
                     .contains("from before the first token");
             assertThat(other.run(0, "restore", own, "--data", folder.resolve("n3")).err())
-                    .containsAnyOf("another cluster", "no member");
+                    .contains("another cluster");
             assertThat(folder.resolve("n3")).doesNotExist();
         }
     }

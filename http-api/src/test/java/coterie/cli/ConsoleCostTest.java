@@ -25,9 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 class ConsoleCostTest {
 
-    private static final int SPAN_SECONDS = 20;
-    private static final String DRAWN_MILLIS =
-            "return performance.getEntriesByName('drawn')[0].startTime | 0";
+    private static final int SPAN_SECONDS = 30;
 
     /** The median of three spans, in percent of a core, since a young node still compiles. */
     private static double share(ProcessCluster cluster) {
@@ -55,35 +53,31 @@ class ConsoleCostTest {
                 .toArray()[1];
     }
 
-    /**
-     * A node without a console has its heartbeats to pay for, so the console's cost while nobody
-     * looks is what is left over once somebody has. While somebody does, all of the node counts.
-     */
     @Test
     void itIsDrawnWithinASecondAndCostsANodeLittle(@TempDir Path folder) {
         try (ProcessCluster cluster =
-                        new ProcessCluster(folder, 3, "--partitions", "64").startAll();
-                Browser browser = new Browser()) {
-            // The browser's own start is no part of the page's time; another origin shares no file.
-            browser.open(cluster.url(1) + "/health/live");
-            double before = share(cluster);
-            browser.open(cluster.url(0));
-            browser.sees("3 replicas, all sound");
-            long drawnMillis = (Long) Objects.requireNonNull(browser.run(DRAWN_MILLIS));
-            double watched = share(cluster);
-            browser.open("about:blank");
-            double after = share(cluster);
+                new ProcessCluster(folder, 3, "--partitions", "64").startAll()) {
+            double alone = share(cluster);
+            try (Browser browser = new Browser()) {
+                browser.open(cluster.url(0));
+                browser.sees("3 replicas, all sound");
+                long drawnMillis =
+                        (Long)
+                                Objects.requireNonNull(
+                                        browser.run(
+                                                "return performance.getEntriesByName('drawn')[0].startTime | 0"));
+                double watched = share(cluster);
 
-            System.out.printf(
-                    Locale.ROOT,
-                    "drawn after %d ms; of a core %.2f %% before, %.2f %% watched, %.2f %% after%n",
-                    drawnMillis,
-                    before,
-                    watched,
-                    after);
-            assertThat(drawnMillis).isLessThan(1_000);
-            assertThat(watched).isLessThan(3);
-            assertThat(after - before).isLessThan(1);
+                System.out.printf(
+                        Locale.ROOT,
+                        "drawn after %d ms; %.2f %% of a core alone, %.2f %% watched%n",
+                        drawnMillis,
+                        alone,
+                        watched);
+                assertThat(drawnMillis).isLessThan(1_000);
+                assertThat(alone).isLessThan(1);
+                assertThat(watched).isLessThan(3);
+            }
         }
     }
 

@@ -75,11 +75,6 @@ public record Lives(List<Life> own, SortedMap<NodeId, List<Life>> others) {
         return new Lives(own, left);
     }
 
-    /** Whether the member's folder, if it holds these lives, is older than what is remembered. */
-    public boolean outdate(NodeId member, Lives found) {
-        return !found.include(of(member));
-    }
-
     /** The last life of the member that is remembered. */
     Life of(NodeId member) {
         List<Life> lives = others.getOrDefault(member, List.of());

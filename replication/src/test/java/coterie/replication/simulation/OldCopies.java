@@ -1,5 +1,6 @@
 package coterie.replication.simulation;
 
+import coterie.replication.rollback.Life;
 import coterie.replication.rollback.Lives;
 import coterie.ring.Key;
 import coterie.storage.Collect;
@@ -79,13 +80,18 @@ final class OldCopies {
             }
             return null;
         }
-        Lives old = decoded(lives);
         return cluster.machines().stream()
-                        .filter(other -> other != machine)
-                        .allMatch(
-                                other -> decoded(other.lives().found()).outdate(machine.id(), old))
+                        .allMatch(other -> other == machine || remembersLaterLife(other, machine))
                 ? strike()
                 : null;
+    }
+
+    private boolean remembersLaterLife(Machine other, Machine machine) {
+        List<Life> known =
+                decoded(other.lives().found()).others().getOrDefault(machine.id(), List.of());
+        return !known.isEmpty()
+                && decoded(lives).own().stream()
+                        .noneMatch(life -> life.name() == known.getLast().name());
     }
 
     private static Lives decoded(byte[] lives) {
