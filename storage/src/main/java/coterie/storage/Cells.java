@@ -26,6 +26,9 @@ public interface Cells {
      */
     void put(Key key, byte[] content, boolean listed);
 
+    /** Overwrites a cell that is there, and spares the look at whether it is listed. */
+    void replace(Key key, byte[] content);
+
     /** Leaves nothing under a key, nor in a listing. */
     void remove(Key key);
 }

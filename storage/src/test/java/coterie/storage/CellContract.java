@@ -205,6 +205,31 @@ public abstract class CellContract {
     }
 
     @Test
+    void aCellThatIsReplacedStaysAsListedAsItWas() {
+        Key shown = KEYS.get(0);
+        Key hidden = KEYS.get(1);
+        probe.change(
+                PARTITION,
+                cells -> {
+                    cells.put(shown, bytes("old"), true);
+                    cells.put(hidden, bytes("old"), false);
+                    return true;
+                });
+        harness.restart();
+        probe.change(
+                PARTITION,
+                cells -> {
+                    cells.replace(shown, bytes("new"));
+                    cells.replace(hidden, bytes("new"));
+                    return true;
+                });
+
+        assertThat(listed()).containsExactly(name(shown));
+        assertThat(probe.read(shown)).containsExactly(MISSING, "new");
+        assertThat(probe.read(hidden)).containsExactly(MISSING, "new");
+    }
+
+    @Test
     void aListingThatResumesBeforeItsPrefixBeginsWithIt() {
         probe.change(PARTITION, put(KEYS.get(0), "v"));
         probe.change(PARTITION, put(KEYS.get(1), "v"));

@@ -64,9 +64,16 @@ record Acceptors(long epoch, boolean isSettled, long wallMillis) {
         }
         if (after == null && before != null) {
             cells.remove(key);
-        } else if (after != null && !after.equals(before)) {
+        } else if (after != null && before == null) {
             new KeyCell(wallMillis, after).putTo(cells, key);
+        } else if (after != null && before != null && differ(before, after)) {
+            cells.replace(key, new KeyCell(wallMillis, after).encoded());
         }
         return answer;
+    }
+
+    /** Nearly each step raises the promise, which is quicker to compare than the state. */
+    private static boolean differ(Register before, Register after) {
+        return after.promised().isAbove(before.promised()) || !after.equals(before);
     }
 }

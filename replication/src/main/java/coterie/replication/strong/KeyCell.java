@@ -78,9 +78,13 @@ record KeyCell(long storedMillis, Register register) {
     }
 
     void putTo(Cells cells, Key key) {
+        cells.put(key, encoded(), !Key.isOwnBucket(key.bucket()));
+    }
+
+    byte[] encoded() {
         Output out = new Output(OVERHEAD_BYTES + register.state().valueBytes());
         out.u64(storedMillis);
         RegisterCodec.encode(out, register);
-        cells.put(key, out.toBytes(), !Key.isOwnBucket(key.bucket()));
+        return out.toBytes();
     }
 }

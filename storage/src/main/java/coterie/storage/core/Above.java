@@ -2,6 +2,7 @@ package coterie.storage.core;
 
 import coterie.storage.Held;
 import coterie.storage.table.Changes;
+import coterie.storage.table.RowMap;
 import coterie.storage.table.Table;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -53,12 +54,12 @@ record Above(List<Overlay> layers) {
     }
 
     /** All records, by record key. */
-    Merged<Overlay.Place> records(byte[] from, boolean inclusive) {
+    Merged<Overlay.Entry> records(byte[] from, boolean inclusive) {
         return merged(Overlay::records, from, inclusive);
     }
 
     /** The records whose keys may not be in LMDB's listing index, by listing key. */
-    Merged<Overlay.Place> appeared(byte[] from, boolean inclusive) {
+    Merged<Overlay.Entry> appeared(byte[] from, boolean inclusive) {
         return merged(Overlay::appeared, from, inclusive);
     }
 
@@ -67,14 +68,18 @@ record Above(List<Overlay> layers) {
         return merged(
                 layer -> {
                     Changes changes = layer.changes();
-                    return changes == null ? Collections.emptyNavigableMap() : changes.rows(table);
+                    return changes == null
+                            ? Collections.emptyNavigableMap()
+                            : changes.rows(table).inOrder();
                 },
                 from,
                 true);
     }
 
     private <V> Merged<V> merged(
-            Function<Overlay, NavigableMap<byte[], V>> part, byte[] from, boolean inclusive) {
+            Function<Overlay, NavigableMap<byte[], RowMap.Place<V>>> part,
+            byte[] from,
+            boolean inclusive) {
         return new Merged<>(
                 layers.stream()
                         .map(part)

@@ -2,6 +2,7 @@ package coterie.storage.core;
 
 import coterie.storage.codec.MalformedException;
 import coterie.storage.table.Changes;
+import coterie.storage.table.RowMap.Place;
 import coterie.storage.table.Rows;
 import coterie.storage.table.Table;
 import java.nio.ByteBuffer;
@@ -55,7 +56,7 @@ final class LayeredRows implements Rows {
 
         private final Merged<Changes.Row> rows;
         private final Visitor visitor;
-        private Map.@Nullable Entry<byte[], Changes.Row> next;
+        private Map.@Nullable Entry<byte[], Place<Changes.Row>> next;
         private boolean enough;
 
         Over(Merged<Changes.Row> rows, Visitor visitor) {
@@ -70,10 +71,10 @@ final class LayeredRows implements Rows {
 
         /** Shows what comes before a key, or all that is left where there is none. */
         void showBelow(@Nullable ByteBuffer key) {
-            for (Map.Entry<byte[], Changes.Row> row = next;
+            for (Map.Entry<byte[], Place<Changes.Row>> row = next;
                     row != null && !enough && (key == null || compare(row, key) < 0);
                     row = next) {
-                byte[] value = row.getValue().value();
+                byte[] value = row.getValue().row().value();
                 if (value != null) {
                     visit(ByteBuffer.wrap(row.getKey()), ByteBuffer.wrap(value));
                 }
@@ -83,7 +84,7 @@ final class LayeredRows implements Rows {
 
         /** Whether the row of LMDB is covered; what covers it is shown then. */
         boolean covers(ByteBuffer key) {
-            Map.Entry<byte[], Changes.Row> row = next;
+            Map.Entry<byte[], Place<Changes.Row>> row = next;
             return row != null && compare(row, key) == 0;
         }
 
@@ -93,7 +94,7 @@ final class LayeredRows implements Rows {
         }
 
         /** As unsigned bytes; ByteBuffer compares them as signed ones. */
-        private static int compare(Map.Entry<byte[], Changes.Row> row, ByteBuffer key) {
+        private static int compare(Map.Entry<byte[], Place<Changes.Row>> row, ByteBuffer key) {
             byte[] ours = row.getKey();
             int common = Math.min(ours.length, key.remaining());
             for (int i = 0; i < common; i++) {

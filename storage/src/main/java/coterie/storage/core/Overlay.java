@@ -7,13 +7,13 @@ import coterie.storage.codec.Output;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.merkle.Counted;
 import coterie.storage.table.Changes;
+import coterie.storage.table.RowMap;
+import coterie.storage.table.RowMap.Place;
 import coterie.storage.table.Table;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableMap;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -26,11 +26,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Entries are added and replaced by the writer alone, whoever reads meanwhile, and never
  * removed: once they are committed, a new overlay takes this one's place, so that a reader which
  * took this one and then a snapshot of LMDB misses nothing, whichever commit comes between.
- *
- * <p>Point reads go by hash: each read and each write makes several, and the way down a skip list
- * of ten thousand keys is a dozen cache misses. The order is for walks, which are rare, so a new
- * key is put in order only when one begins. Both lead to the same {@link Place}, whose entry is
- * replaced.
  */
 final class Overlay {
 
@@ -102,73 +97,18 @@ final class Overlay {
         }
     }
 
-    /** Where a key's newest entry is. */
-    static final class Place {
-
-        private volatile Entry entry;
-
-        /**
-         * The key's hash, which orders records. A sort that looks at it meets no further object.
-         */
-        private final long hash;
-
-        /** The place that was added after this one. */
-        private volatile @Nullable Place next;
-
-        private Place(Entry entry) {
-            this.entry = entry;
-            this.hash = entry.key().hash();
-        }
-
-        Entry entry() {
-            return entry;
-        }
-    }
-
-    /** A record key that is compared by its bytes; by their order, too, where many hash alike. */
-    private static final class Hashed implements Comparable<Hashed> {
-
-        private final byte[] bytes;
-        private final int hash;
-
-        Hashed(byte[] bytes) {
-            this.bytes = bytes;
-            this.hash = Arrays.hashCode(bytes);
-        }
-
-        @Override
-        public int hashCode() {
-            return hash;
-        }
-
-        @Override
-        public boolean equals(@Nullable Object other) {
-            return other instanceof Hashed hashed && Arrays.equals(bytes, hashed.bytes);
-        }
-
-        @Override
-        public int compareTo(Hashed other) {
-            return Arrays.compareUnsigned(bytes, other.bytes);
-        }
-    }
-
-    private final Map<Hashed, Place> byHash = new ConcurrentHashMap<>();
-    private final NavigableMap<byte[], Place> records =
-            new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
-    private final NavigableMap<byte[], Place> appeared =
+    private final RowMap<Entry> records = new RowMap<>();
+    private final NavigableMap<byte[], Place<Entry>> appeared =
             new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
     private volatile @Nullable Changes changes;
     private final Pack pack = new Pack();
     private volatile int surplus;
     private long bytes;
-    private volatile @Nullable Place first;
-    private @Nullable Place last;
-    private volatile @Nullable Place lastInOrder;
 
     /** The record under a key, or null if LMDB has the last word. */
     @Nullable Held get(byte[] recordKey) {
-        Place place = byHash.get(new Hashed(recordKey));
-        return place == null ? null : place.entry.held();
+        Entry entry = records.get(recordKey);
+        return entry == null ? null : entry.held();
     }
 
     /**
@@ -176,23 +116,16 @@ final class Overlay {
      * before it stays what LMDB holds.
      */
     void put(Entry entry) {
-        Hashed hashed = new Hashed(entry.recordKey());
-        Place place = byHash.get(hashed);
+        Place<Entry> place = records.place(entry.recordKey());
         if (place == null) {
-            Place added = new Place(entry);
+            // A listing shows whatever a point read has found, so the point read comes last.
+            Place<Entry> added = new Place<>(entry.recordKey(), entry);
             list(entry, added);
-            // A later walk shows whatever a point read finds, so the hash comes last.
-            if (last == null) {
-                first = added;
-            } else {
-                last.next = added;
-            }
-            last = added;
-            byHash.put(hashed, added);
+            records.add(added);
             surplus(entry.surplus());
             bytes += entry.sizeBytes() + OVERHEAD_BYTES;
         } else {
-            Entry before = place.entry;
+            Entry before = place.row();
             byte[] listingKey = entry.listingKey();
             Entry after =
                     new Entry(
@@ -202,14 +135,14 @@ final class Overlay {
                             entry.image(),
                             before.before());
             list(entry, place);
-            place.entry = after;
+            place.replace(after);
             surplus(after.surplus() - before.surplus());
             boolean packed = before.image() instanceof Image.Packed;
             bytes += entry.sizeBytes() - (packed ? 0 : before.sizeBytes());
         }
     }
 
-    private void list(Entry entry, Place place) {
+    private void list(Entry entry, Place<Entry> place) {
         byte[] listingKey = entry.listingKey();
         if (listingKey != null && entry.image() != null) {
             appeared.put(listingKey, place);
@@ -261,7 +194,7 @@ final class Overlay {
     Changes changing() {
         Changes present = changes;
         if (present == null) {
-            present = new Changes(() -> new ConcurrentSkipListMap<>(Arrays::compareUnsigned));
+            present = new Changes();
             changes = present;
         }
         return present;
@@ -272,31 +205,19 @@ final class Overlay {
         return changes;
     }
 
-    /**
-     * All records, by record key. Several threads may put the same places in order, which does no
-     * harm.
-     */
-    NavigableMap<byte[], Place> records() {
-        Place known = lastInOrder;
-        for (Place place = known == null ? first : known.next; place != null; place = place.next) {
-            records.putIfAbsent(place.entry.recordKey(), place);
-            lastInOrder = place;
-        }
-        return records;
+    /** All records, by record key. */
+    NavigableMap<byte[], Place<Entry>> records() {
+        return records.inOrder();
     }
 
     /** The records whose keys are not in LMDB's listing index, by listing key. */
-    NavigableMap<byte[], Place> appeared() {
+    NavigableMap<byte[], Place<Entry>> appeared() {
         return appeared;
     }
 
     /** All entries, in the order in which their keys came. */
     List<Entry> entries() {
-        List<Entry> all = new ArrayList<>(size());
-        for (Place place = first; place != null; place = place.next) {
-            all.add(place.entry);
-        }
-        return all;
+        return records.rows();
     }
 
     /**
@@ -308,14 +229,9 @@ final class Overlay {
 
     /** All that is to be brought to the tables, sorted, so that neighbours share pages. */
     List<Row> rows() {
-        List<Place> places = new ArrayList<>(byHash.values());
-        places.sort((one, other) ->
-                one.hash != other.hash
-                        ? Long.compareUnsigned(one.hash, other.hash)
-                        : Arrays.compareUnsigned(one.entry.recordKey(), other.entry.recordKey()));
-        List<Row> rows = new ArrayList<>(places.size());
-        for (Place place : places) {
-            Entry entry = place.entry;
+        List<Row> rows = new ArrayList<>(size());
+        for (Place<Entry> place : records.sorted()) {
+            Entry entry = place.row();
             rows.add(new Row(transaction -> store(transaction, entry), entry.surplus()));
         }
         Changes side = changes;
@@ -323,18 +239,14 @@ final class Overlay {
             List<Row> together = new ArrayList<>();
             for (Table table : Table.BESIDE) {
                 List<Row> into = table == Table.CELLS ? rows : together;
-                side.forEach(
-                        table,
-                        (key, row) ->
-                                into.add(
-                                        new Row(
-                                                transaction ->
-                                                        Tables.put(
-                                                                transaction,
-                                                                table,
-                                                                key,
-                                                                row.value()),
-                                                0)));
+                for (Place<Changes.Row> place : side.rows(table).sorted()) {
+                    byte[] value = place.row().value();
+                    into.add(
+                            new Row(
+                                    transaction ->
+                                            Tables.put(transaction, table, place.key(), value),
+                                    0));
+                }
             }
             // A damaged log must not leave a hint without its place in the order.
             rows.add(
@@ -371,11 +283,11 @@ final class Overlay {
 
     /** How many records there are. */
     int size() {
-        return byHash.size();
+        return records.size();
     }
 
     boolean isEmpty() {
-        return first == null && changes == null;
+        return records.isEmpty() && changes == null;
     }
 
     /** About what it takes in memory and will take on disk. Asked by the writer only. */

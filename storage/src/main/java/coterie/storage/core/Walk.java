@@ -1,5 +1,6 @@
 package coterie.storage.core;
 
+import coterie.storage.table.RowMap.Place;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Map;
@@ -13,9 +14,9 @@ final class Walk implements AutoCloseable {
 
     private final SortedTables.Cursor cursor;
     private final byte[] prefix;
-    private final Merged<Overlay.Place> overlaid;
+    private final Merged<Overlay.Entry> overlaid;
     private byte @Nullable [] stored;
-    private Map.@Nullable Entry<byte[], Overlay.Place> over;
+    private Map.@Nullable Entry<byte[], Place<Overlay.Entry>> over;
     private Overlay.@Nullable Entry entry;
     private boolean atStored;
     private boolean atOver;
@@ -32,7 +33,7 @@ final class Walk implements AutoCloseable {
      */
     Walk(
             SortedTables.Cursor cursor,
-            Merged<Overlay.Place> overlaid,
+            Merged<Overlay.Entry> overlaid,
             byte[] prefix,
             byte[] from,
             boolean after) {
@@ -56,11 +57,11 @@ final class Walk implements AutoCloseable {
         return startsWith(bytes, prefix) ? bytes : null;
     }
 
-    private Map.@Nullable Entry<byte[], Overlay.Place> nextOver() {
+    private Map.@Nullable Entry<byte[], Place<Overlay.Entry>> nextOver() {
         if (!overlaid.hasNext()) {
             return null;
         }
-        Map.Entry<byte[], Overlay.Place> next = overlaid.next();
+        Map.Entry<byte[], Place<Overlay.Entry>> next = overlaid.next();
         return startsWith(next.getKey(), prefix) ? next : null;
     }
 
@@ -78,7 +79,7 @@ final class Walk implements AutoCloseable {
             over = nextOver();
         }
         byte[] below = stored;
-        Map.Entry<byte[], Overlay.Place> above = over;
+        Map.Entry<byte[], Place<Overlay.Entry>> above = over;
         int order =
                 below == null
                         ? 1
@@ -88,7 +89,7 @@ final class Walk implements AutoCloseable {
         entry = null;
         if (atOver && above != null) {
             key = above.getKey();
-            entry = above.getValue().entry();
+            entry = above.getValue().row();
         } else if (atStored && below != null) {
             key = below;
         }

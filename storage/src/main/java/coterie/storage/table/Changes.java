@@ -11,7 +11,6 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Rows that are changed and not yet committed. They lie over what is committed. */
@@ -33,41 +32,32 @@ public final class Changes {
     /** What a row weighs besides key and value. */
     private static final long OVERHEAD_BYTES = 128;
 
-    private final Map<Table, NavigableMap<byte[], Row>> rows = new EnumMap<>(Table.class);
+    private final Map<Table, RowMap<Row>> rows = new EnumMap<>(Table.class);
     private final NavigableMap<NodeId, Growth> growth = new TreeMap<>();
     private final List<Runnable> durable = new ArrayList<>();
     private volatile SortedSet<NodeId> targets = Collections.emptySortedSet();
     private @Nullable Boolean startedEmpty;
     private long bytes;
 
-    /**
-     * None yet.
-     *
-     * @param maps makes the maps in which rows are kept by the unsigned order of their keys; ones
-     *     that bear readers, where others than the writer look at the changes
-     */
-    public Changes(Supplier<NavigableMap<byte[], Row>> maps) {
+    /** None yet. */
+    public Changes() {
         for (Table table : Table.BESIDE) {
-            rows.put(table, maps.get());
+            rows.put(table, new RowMap<>());
         }
     }
 
     /** The row that lies over the committed one, or null if that is in force. */
     public @Nullable Row get(Table table, byte[] key) {
-        return of(table).get(key);
+        return rows(table).get(key);
     }
 
-    private NavigableMap<byte[], Row> of(Table table) {
-        NavigableMap<byte[], Row> map = rows.get(table);
+    /** What lies over the committed rows of a table, to be read. */
+    public RowMap<Row> rows(Table table) {
+        RowMap<Row> map = rows.get(table);
         if (map == null) {
             throw new IllegalStateException("no table " + table);
         }
         return map;
-    }
-
-    /** What lies over the committed rows of a table, by key. */
-    public NavigableMap<byte[], Row> rows(Table table) {
-        return Collections.unmodifiableNavigableMap(of(table));
     }
 
     void put(Table table, byte[] key, byte[] value) {
@@ -79,8 +69,14 @@ public final class Changes {
     }
 
     private void put(Table table, byte[] key, Row row) {
-        Row before = of(table).put(key, row);
-        bytes += sizeOf(row) - (before == null ? -OVERHEAD_BYTES - key.length : sizeOf(before));
+        RowMap.Place<Row> place = rows(table).place(key);
+        if (place == null) {
+            rows(table).add(new RowMap.Place<>(key, row));
+            bytes += OVERHEAD_BYTES + key.length + sizeOf(row);
+        } else {
+            bytes += sizeOf(row) - sizeOf(place.row());
+            place.replace(row);
+        }
     }
 
     private static long sizeOf(Row row) {
@@ -90,7 +86,8 @@ public final class Changes {
 
     /** Lays the rows of later changes over these. */
     public void cover(Changes later) {
-        later.rows.forEach((table, map) -> map.forEach((key, row) -> put(table, key, row)));
+        later.rows.forEach(
+                (table, map) -> map.forEach(place -> put(table, place.key(), place.row())));
     }
 
     void grow(NodeId target, long hints, long weightBytes) {
@@ -143,9 +140,9 @@ public final class Changes {
         return durable;
     }
 
-    /** Shows each row of a table, in the order of the keys. */
+    /** Shows each row of a table, in the order in which their keys came. */
     public void forEach(Table table, BiConsumer<byte[], Row> consumer) {
-        of(table).forEach(consumer);
+        rows(table).forEach(place -> consumer.accept(place.key(), place.row()));
     }
 
     /** About what they take. */

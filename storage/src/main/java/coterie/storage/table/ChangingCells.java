@@ -48,10 +48,15 @@ public final class ChangingCells implements Cells {
 
     @Override
     public void put(Key key, byte[] content, boolean listed) {
+        replace(key, content);
+        list(key, listed);
+    }
+
+    @Override
+    public void replace(Key key, byte[] content) {
         check(key);
         changes.get()
                 .put(Table.CELLS, KeyCodec.recordKey(partition, key), CellCodec.encode(content));
-        list(key, listed);
     }
 
     @Override

@@ -7,6 +7,7 @@ import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
 import coterie.storage.Held;
 import coterie.storage.StoredRecord;
+import coterie.storage.table.RowMap;
 import coterie.storage.version.Siblings;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -50,8 +51,8 @@ final class OverlayTest {
     private static void check(Overlay overlay, Map<String, @Nullable StoredRecord> model) {
         assertThat(overlay.size()).isEqualTo(model.size());
         List<String> walked = new ArrayList<>();
-        for (Overlay.Place place : overlay.records().values()) {
-            Overlay.Entry entry = place.entry();
+        for (RowMap.Place<Overlay.Entry> place : overlay.records().values()) {
+            Overlay.Entry entry = place.row();
             String key = new String(entry.recordKey(), StandardCharsets.US_ASCII);
             walked.add(key);
             assertThat(entry.record()).isSameAs(model.get(key));
