@@ -16,6 +16,9 @@ public interface ReplicatedLog {
     /** How often it is to be told the time. */
     long tickNanos();
 
+    /** Whether it waits for nothing but heartbeats, so that every fifth tick is enough. */
+    boolean isAtRest(long nowNanos);
+
     /** Time has passed. */
     Effects tick(long nowNanos);
 

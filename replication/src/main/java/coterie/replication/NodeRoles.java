@@ -50,7 +50,7 @@ final class NodeRoles {
             Node node, List<Shard> shards, @Nullable Agreement agreement, @Nullable Memory memory) {
         this.first = shards.getFirst();
         this.agreement = agreement;
-        this.reachability = new Reachability(node, first);
+        this.reachability = new Reachability(node, first, this::reachChanged);
         Environment environment = first.context().environment();
         this.disk = new OwnDisk(shards);
         OwnShards own = new OwnShards(node, shards, disk, agreement);
@@ -107,6 +107,10 @@ final class NodeRoles {
     void disconnected(NodeId peer) {
         first.post(() -> reachability.disconnected(peer));
         tell(guard, role -> role.disconnected(peer));
+    }
+
+    private void reachChanged() {
+        tell(duties, RingDuties::reachChanged);
     }
 
     private <R> void tell(@Nullable R role, Consumer<R> task) {

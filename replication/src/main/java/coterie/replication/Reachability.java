@@ -25,14 +25,17 @@ final class Reachability implements GossipPort, GossipListener {
     private final Shard first;
     private final ShardContext shard;
     private final Gossiper gossiper;
+    private final Runnable changed;
     private final Set<NodeId> lost = new TreeSet<>();
     private volatile Set<NodeId> unreachable = Set.of();
     private volatile Epoch highestEpoch;
 
     /**
      * @param first the shard on whose mailbox it runs
+     * @param changed hears that a member was lost, or is back
      */
-    Reachability(Node node, Shard first) {
+    Reachability(Node node, Shard first, Runnable changed) {
+        this.changed = changed;
         this.node = node;
         this.first = first;
         this.shard = first.context();
@@ -92,6 +95,7 @@ final class Reachability implements GossipPort, GossipListener {
             lost.add(member);
         }
         unreachable = Set.copyOf(lost);
+        changed.run();
         if (reachable) {
             node.memberIsBack(member);
         }

@@ -147,6 +147,11 @@ public final class LogNode implements ReplicatedLog {
     }
 
     @Override
+    public boolean isAtRest(long nowNanos) {
+        return !isJoining() && participant.isAtRest(nowNanos);
+    }
+
+    @Override
     public Effects tick(long nowNanos) {
         Turn turn = new Turn(nowNanos);
         if (isJoining()) {

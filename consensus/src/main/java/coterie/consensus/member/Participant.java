@@ -132,6 +132,15 @@ final class Participant {
         voter.resume(turn);
     }
 
+    /** A voter that misses a heartbeat may soon have to lead, at a moment drawn at random. */
+    boolean isAtRest(long nowNanos) {
+        boolean missesHeartbeat =
+                mayVote()
+                        && !voter.isLeading()
+                        && nowNanos - leadership.heardNanos() >= 2 * settings.heartbeatNanos();
+        return proposals.isEmpty() && leader(nowNanos) != null && !missesHeartbeat;
+    }
+
     /** One of this node's own. */
     void propose(Entry entry, long deadlineNanos, Turn turn) {
         proposals.add(entry, deadlineNanos, turn);

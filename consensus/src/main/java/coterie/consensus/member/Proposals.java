@@ -55,6 +55,10 @@ public final class Proposals {
         put(new Pending(entry, deadlineNanos, false), turn);
     }
 
+    boolean isEmpty() {
+        return pending.isEmpty();
+    }
+
     private boolean put(Pending proposal, Turn turn) {
         ProposalId id = proposal.entry.id();
         if (pending.size() >= most && !pending.containsKey(id)) {

@@ -45,6 +45,9 @@ public final class Agreement {
     /** A proposal is given up so many ticks after the log should have told how it ended. */
     private static final int GRACE_TICKS = 4;
 
+    /** Of so many ticks a log that is at rest gets one. */
+    private static final int RESTING_TICKS = 5;
+
     /**
      * The most inputs of which the consequences wait for the disk. Beyond them time stands still
      * for the protocol, messages are lost, as they may be, and proposals are refused.
@@ -59,6 +62,7 @@ public final class Agreement {
     private final List<Consumer<Notice.LeadershipConfirmed>> confirmed = new ArrayList<>();
     private final AgreedLog agreed;
     private final ReplicatedLog log;
+    private final Ticker ticker;
     private final TreeMap<ProposalId, Asked> asked = new TreeMap<>();
     private final Deque<Runnable> waiting = new ArrayDeque<>();
     private LogState disk;
@@ -100,6 +104,13 @@ public final class Agreement {
         this.agreed = new AgreedLog(listener::notUnderstood);
         this.log = keeping.open(self, found, agreed, environment);
         this.published = agreed.state();
+        this.ticker =
+                new Ticker(
+                        environment,
+                        log.tickNanos(),
+                        RESTING_TICKS * log.tickNanos(),
+                        () -> log.isAtRest(environment.nanos()),
+                        this::tick);
     }
 
     /** Has the follower hear of every state that is agreed on from now on; before the start. */
@@ -118,7 +129,7 @@ public final class Agreement {
 
     /** Begins to take part. */
     public void start() {
-        tick();
+        ticker.tick();
     }
 
     private void tick() {
@@ -127,7 +138,6 @@ public final class Agreement {
         }
         NodeId leader = log.leader(environment.nanos());
         view = new AgreementView(leader, log.voters().nodes());
-        environment.after(log.tickNanos(), this::tick);
     }
 
     /** A peer, or this node itself, says something about the log. */
@@ -246,6 +256,7 @@ public final class Agreement {
     }
 
     private void accept(Effects effects) {
+        ticker.stir();
         if (effects.isEmpty()) {
             return;
         }

@@ -36,6 +36,9 @@ public final class RingDuties {
     /** How often it is looked whether something is to be done. */
     private static final long TICK_NANOS = LeaseRenewal.LEAST_PAUSE_NANOS;
 
+    /** At rest it is looked so often in a lease's term, which is enough to renew it in time. */
+    private static final int RESTING_TICKS_PER_TERM = 20;
+
     /** How long the leader tries to get a step agreed on, before it looks again what is due. */
     private static final long PROPOSAL_NANOS = 5_000_000_000L;
 
@@ -48,6 +51,7 @@ public final class RingDuties {
     private final LeaseRenewal renewal;
     private final LeaseGiver giver;
     private final ChangeDriver driver;
+    private final Ticker ticker;
     private final Map<NodeId, Long> unreachableSince = new TreeMap<>();
     private final Map<NodeId, Long> reportedNanos = new TreeMap<>();
     private final long latelyNanos;
@@ -80,6 +84,9 @@ public final class RingDuties {
         CopiesToMake toMake = new CopiesToMake();
         this.giver = new LeaseGiver(term, nowNanos, toMake);
         this.driver = new ChangeDriver(toMake);
+        long restingNanos =
+                Math.clamp(term.nanos() / RESTING_TICKS_PER_TERM, TICK_NANOS, 5 * TICK_NANOS);
+        this.ticker = new Ticker(environment, TICK_NANOS, restingNanos, this::isAtRest, this::tick);
         this.votersProposedNanos = nowNanos - PROPOSAL_NANOS;
         this.epochSinceNanos = nowNanos;
         AgreedState known = agreement.state();
@@ -94,7 +101,13 @@ public final class RingDuties {
 
     /** Begins. */
     public void start() {
-        tick();
+        ticker.tick();
+    }
+
+    /** A member has been lost, or is back. */
+    public void reachChanged() {
+        watch();
+        ticker.stir();
     }
 
     /**
@@ -140,12 +153,24 @@ public final class RingDuties {
             epochSinceNanos = environment.nanos();
             isFounding = false;
         }
+        ticker.stir();
     }
 
     private void tick() {
         watch();
         report();
-        environment.after(TICK_NANOS, this::tick);
+    }
+
+    private boolean isAtRest() {
+        AgreedState state = agreement.state();
+        return state != null
+                && !isBusy(state.membership())
+                && unreachableSince.isEmpty()
+                && lease.isValid(environment.nanos());
+    }
+
+    private boolean isBusy(Membership membership) {
+        return membership.undertaking() != null || membership.dropping().containsKey(self);
     }
 
     private void watch() {
@@ -177,10 +202,8 @@ public final class RingDuties {
         if (state == null || leader == null || transfers == null) {
             return;
         }
-        Membership membership = state.membership();
-        boolean isBusy =
-                membership.undertaking() != null || membership.dropping().containsKey(self);
-        RingReport report = renewal.due(leader, transfers, isBusy, environment.nanos());
+        RingReport report =
+                renewal.due(leader, transfers, isBusy(state.membership()), environment.nanos());
         if (report != null) {
             if (!agreement.voters().contains(self)) {
                 // The question tells the incarnation under which this node could be given a seat.

@@ -37,7 +37,7 @@ public final class HintDelivery {
     /** Looks now, and at every interval from now on. */
     public void start() {
         look();
-        shard.environment().after(LOOK_NANOS, this::start);
+        shard.environment().onBeat(LOOK_NANOS, this::start);
     }
 
     /** The peer is there: what kept it from its hints may be over. */

@@ -41,6 +41,7 @@ final class Outbox {
     private int withSocketBytes;
     private int frameLimitBytes;
     private boolean flushQueued;
+    private boolean hasSpoken;
     private @Nullable NetSocketInternal socket;
 
     Outbox(ShardLoop loop, PeerSettings.Limits limits, TransportCounters counters) {
@@ -86,6 +87,7 @@ final class Outbox {
                                 <= limitBytes;
         if (fits) {
             append(encoded.array(), length);
+            hasSpoken = true;
             counters.framesOut.increment();
             flushLater();
         }
@@ -95,12 +97,13 @@ final class Outbox {
         return fits;
     }
 
-    /** Adds a heartbeat, if nothing else waits that would show the same. */
+    /** Adds a heartbeat, unless a message has shown the same since the last one, or will. */
     void addHeartbeat() {
-        if (start == end && withSocketBytes == 0) {
+        if (!hasSpoken && start == end && withSocketBytes == 0) {
             append(HEARTBEAT, HEARTBEAT.length);
             flushLater();
         }
+        hasSpoken = false;
     }
 
     /** Hands the socket everything at once, as the last thing before it is closed. */

@@ -73,6 +73,33 @@ class AgreementTest {
         }
     }
 
+    private static int timersFired(Quartet quartet, NodeId node, long nanos) {
+        int before = quartet.life(node).timersFired;
+        quartet.run(nanos);
+        return quartet.life(node).timersFired - before;
+    }
+
+    @Test
+    void aNodeTicksSeldomAtRestAndOftenWhileItWaitsForSomething() {
+        Quartet quartet = new Quartet(1, 4);
+        quartet.run(10 * SECOND);
+        for (NodeId node : quartet.nodes()) {
+            assertThat(timersFired(quartet, node, 10 * SECOND)).as("at rest").isEqualTo(40);
+        }
+        NodeId follower = N1.equals(quartet.life(N1).agreement.view().leader()) ? N2 : N1;
+
+        quartet.loss = 1;
+        propose(quartet, N4, set("a", 2));
+        assertThat(timersFired(quartet, N4, SECOND)).as("with a proposal").isEqualTo(20);
+        assertThat(timersFired(quartet, follower, SECOND))
+                .as("without a heartbeat")
+                .isBetween(15, 20);
+
+        quartet.loss = 0;
+        quartet.run(20 * SECOND);
+        assertThat(timersFired(quartet, N4, 10 * SECOND)).as("at rest again").isEqualTo(40);
+    }
+
     @Test
     void itsProposerHearsWhyACommandHasChangedNothing() {
         Quartet quartet = new Quartet(2, 4);

@@ -81,6 +81,7 @@ final class Quartet {
         private final NodeId self;
         private final RandomGenerator chance = random.split();
         final Agreement agreement;
+        int timersFired;
         private @Nullable Runnable unfinished;
 
         Life(NodeId self, LogState found) {
@@ -157,8 +158,16 @@ final class Quartet {
 
         @Override
         public Timer after(long delayNanos, Runnable task) {
-            later(delayNanos, task);
-            return () -> {};
+            boolean[] isCancelled = {false};
+            later(
+                    delayNanos,
+                    () -> {
+                        if (!isCancelled[0]) {
+                            timersFired++;
+                            task.run();
+                        }
+                    });
+            return () -> isCancelled[0] = true;
         }
 
         /** Each command sets a bucket of its own: as many buckets, as many commands. */
