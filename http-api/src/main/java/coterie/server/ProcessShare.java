@@ -21,8 +21,12 @@ public record ProcessShare(
         Consumer<Farewell> farewell,
         Wires wires) {
 
-    /** The more gathers, the more writes share a page of LMDB. */
-    private static final long OVERLAY_BYTES = 64L << 20;
+    /**
+     * The more gathers, the more writes share a page of LMDB, and the longer a start after a crash
+     * takes.
+     */
+    private static final long OVERLAY_BYTES =
+            Math.clamp(Runtime.getRuntime().maxMemory() / 16, 64L << 20, 256L << 20);
 
     /** One to whom it makes no difference whether the node is a member. */
     public ProcessShare(int cores, String version, Consumer<Throwable> broken) {

@@ -17,13 +17,19 @@ final class Backlog {
      */
     static final int LOG_FACTOR = 4;
 
-    /** The longest that a record stays in the log alone, while the disk has room. */
+    /** The longest that a record stays in the log alone, while the disk has room; for each step. */
     static final long MAX_AGE_NANOS = 5_000_000_000L;
+
+    /** More memory takes longer to fill, and is of no use unless it may. */
+    static final long AGE_STEP_BYTES = 16L << 20;
+
+    private static final long MOST_AGE_STEPS = 12;
 
     private static final double LEAST_PART = .8;
 
     private final Layers layers;
     private final long memoryBytes;
+    private final long ageNanos;
     private final RandomGenerator random;
     private double part;
     private long loggedBytes;
@@ -35,6 +41,7 @@ final class Backlog {
     Backlog(Layers layers, long memoryBytes, RandomGenerator random) {
         this.layers = layers;
         this.memoryBytes = memoryBytes;
+        this.ageNanos = MAX_AGE_NANOS * Math.clamp(memoryBytes / AGE_STEP_BYTES, 1, MOST_AGE_STEPS);
         this.random = random;
         this.part = drawn();
     }
@@ -65,12 +72,12 @@ final class Backlog {
     boolean isDue(long now) {
         return layers.activeBytes() >= part * memoryBytes
                 || loggedBytes >= part * LOG_FACTOR * memoryBytes
-                || now - activeSince >= part * MAX_AGE_NANOS;
+                || now - activeSince >= part * ageNanos;
     }
 
     /** How long it takes until then, if nothing comes. */
     long dueNanos(long now) {
-        return isDue(now) ? 0 : activeSince + (long) (part * MAX_AGE_NANOS) + 1 - now;
+        return isDue(now) ? 0 : activeSince + (long) (part * ageNanos) + 1 - now;
     }
 
     /** Whether no more may gather before LMDB has taken over what it has begun with. */

@@ -87,7 +87,14 @@ public final class Engine implements StorageEngine {
         this.tables = tables;
         this.log = log;
         ShardState found =
-                new Recovery(tables, log, disk.space(), partitioner, host.log()).recover();
+                new Recovery(
+                                tables,
+                                log,
+                                disk.space(),
+                                partitioner,
+                                settings.overlayBytes(),
+                                host.log())
+                        .recover();
         dots = new Dots(found, host.random());
         ShardTrees trees = ShardTrees.load(tables, partitioner, found, host);
         ShardState opened = dots.next(false, null);
@@ -121,6 +128,7 @@ public final class Engine implements StorageEngine {
             throws IOException {
         Tables tables = new Tables(disk.tables(), host.log());
         CommitLog log = CommitLog.open(disk.log());
+        log.keepSpare(settings.overlayBytes());
         try {
             return new Engine(disk, tables, log, partitioner, settings, host);
         } catch (IOException | RuntimeException e) {

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CommitLog implements AutoCloseable {
 
-    /** The most that segments without a needed entry may take; what is beyond goes. */
+    /** The most that segments without a needed entry take, unless more is to be kept. */
     public static final long MAX_SPARE_BYTES = 64L << 20;
 
     /** Beyond this, the memory in which an entry was drafted is given back. */
@@ -40,6 +40,7 @@ public final class CommitLog implements AutoCloseable {
     private long run;
     private int attempts;
     private long needless;
+    private long spareBytes = MAX_SPARE_BYTES;
 
     private CommitLog(Segments place, List<Segment> segments) {
         this.place = place;
@@ -169,6 +170,11 @@ public final class CommitLog implements AutoCloseable {
         return bytes;
     }
 
+    /** So much is released at a time; it is kept, since each new segment is written twice. */
+    public void keepSpare(long bytes) {
+        spareBytes = Math.max(MAX_SPARE_BYTES, bytes);
+    }
+
     /**
      * Nobody needs the entries up to a number any more.
      *
@@ -180,7 +186,7 @@ public final class CommitLog implements AutoCloseable {
         for (Segment segment : List.copyOf(segments)) {
             if (!segment.equals(current) && isFree(segment)) {
                 spare += segment.bytes();
-                if (spare > MAX_SPARE_BYTES) {
+                if (spare > spareBytes) {
                     drop(segment);
                     spare -= segment.bytes();
                 }

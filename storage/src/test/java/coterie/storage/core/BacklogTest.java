@@ -3,8 +3,11 @@ package coterie.storage.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** When LMDB takes over what is in the log. */
 class BacklogTest {
@@ -39,6 +42,18 @@ class BacklogTest {
         assertThat(LongStream.of(points))
                 .allMatch(point -> point >= bound * 4 / 5 && point <= bound);
         assertThat(LongStream.of(points).distinct().count()).isGreaterThan(TIMES / 2);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"16, 5", "64, 20", "256, 60"})
+    void moreMemoryMayTakeLongerToFill(long mebibytes, long seconds) {
+        Backlog larger = new Backlog(new Layers(false), mebibytes << 20, new SplittableRandom(1));
+        long age = TimeUnit.SECONDS.toNanos(seconds);
+        larger.grows(0);
+
+        assertThat(larger.isDue(age * 4 / 5 - 1)).isFalse();
+        assertThat(larger.isDue(age)).isTrue();
+        assertThat(larger.dueNanos(0)).isBetween(age * 4 / 5, age + 1);
     }
 
     @Test

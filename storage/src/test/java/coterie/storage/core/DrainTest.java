@@ -128,6 +128,7 @@ class DrainTest {
                                 CommitLog.open(disk.log()),
                                 disk.space(),
                                 EngineHarness.PARTITIONER,
+                                0,
                                 log)
                         .recover();
 

@@ -262,6 +262,20 @@ final class CommitLogTest {
     }
 
     @Test
+    void aLargerBatchFindsItsSegmentsAgain() throws IOException {
+        long batchBytes = CommitLog.MAX_SPARE_BYTES + 2 * LogFolder.SEGMENT_BYTES;
+        try (CommitLog log = open(RUN)) {
+            log.keepSpare(batchBytes);
+            long last = batchBytes / LogFolder.SEGMENT_BYTES + 3;
+            for (long number = 1; number <= last; number++) {
+                append(log, number, new byte[2 * HALF_A_SEGMENT]);
+            }
+            log.release(last);
+            assertThat(totalBytes()).isEqualTo(batchBytes + LogFolder.SEGMENT_BYTES);
+        }
+    }
+
+    @Test
     void noMoreIsKeptForLaterThanTheBound() throws IOException {
         try (CommitLog log = open(RUN)) {
             long last = 2 * CommitLog.MAX_SPARE_BYTES / LogFolder.SEGMENT_BYTES + 2;
