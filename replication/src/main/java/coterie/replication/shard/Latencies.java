@@ -38,6 +38,9 @@ public final class Latencies {
      */
     static final long LOST_ANSWER_NANOS = 6_000_000_000L;
 
+    /** For so long a peer is asked last that has said that it may have forgotten something. */
+    private static final long UNVERIFIED_NANOS = 1_000_000_000L;
+
     private static final long FIRST_GUESS_NANOS = 10_000_000;
     private static final double MEAN_WEIGHT = 0.1;
     private static final double STEP = 0.05;
@@ -52,6 +55,8 @@ public final class Latencies {
         private long heardNanos;
         private boolean owes;
         private long owesSinceNanos;
+        private boolean wasUnverified;
+        private long unverifiedNanos;
 
         long silentNanos(long now) {
             long silent = owes ? now - owesSinceNanos : 0;
@@ -79,6 +84,16 @@ public final class Latencies {
         heard.wasHeard = true;
         heard.heardNanos = now;
         heard.owes = false;
+    }
+
+    /**
+     * The peer's reply did not count. Its next ones will hardly do, and each would cost a read one
+     * more round trip and a repair.
+     */
+    public void unverified(NodeId peer, long now) {
+        Peer heard = peers.computeIfAbsent(peer, _ -> new Peer());
+        heard.wasUnverified = true;
+        heard.unverifiedNanos = now;
     }
 
     /** The connection broke: what the peer was asked it will not answer any more. */
@@ -119,7 +134,8 @@ public final class Latencies {
 
     /**
      * The nodes in the order in which a request asks them: this one, then those in reach, the
-     * quickest first. Whoever owes an answer for longer than usual is as slow as that.
+     * quickest first. Whoever owes an answer for longer than usual is as slow as that, and one that
+     * is being refilled as slow as a peer in reach can be.
      */
     List<NodeId> inOrderOfAsking(
             List<NodeId> nodes, NodeId self, Predicate<NodeId> isReachable, long now) {
@@ -141,6 +157,9 @@ public final class Latencies {
         Peer seen = peers.get(target);
         if (seen == null) {
             return FIRST_GUESS_NANOS;
+        }
+        if (seen.wasUnverified && now - seen.unverifiedNanos < UNVERIFIED_NANOS) {
+            return MOST_SILENCE_NANOS;
         }
         long silent = seen.silentNanos(now);
         return silent > seen.percentileNanos

@@ -182,6 +182,35 @@ class SloppyRequestTest {
         assertThat(read).singleElement().isInstanceOf(Failure.QuorumNotMet.class);
     }
 
+    /** Who is asked beside this node, by a read whose answer comes long before a hedge. */
+    private NodeId readsFromTwo(boolean verified) {
+        int earlier = stage.saidTo(stayer, Request.Read.class).size();
+        GetRequest request =
+                new GetRequest(key, null, 3, Count.Word.QUORUM, Quorum.Kind.SLOPPY, TIMEOUT_NANOS);
+        shard.coordinator().get(request, read::add);
+        stage.pass(2);
+        NodeId node = stage.saidTo(stayer, Request.Read.class).size() > earlier ? stayer : leaver;
+        long id = stage.saidTo(node, Request.Read.class).getLast().id();
+        SharedRecord nothing = new SharedRecord(Siblings.NONE, 0);
+        shard.take(node, new Reply.HeldReply(id, shard.context().epoch(), nothing, verified));
+        stage.pass(2);
+        return node;
+    }
+
+    @Test
+    void aReplicaThatIsBeingRefilledIsAskedLastForAWhile() {
+        NodeId quickest = readsFromTwo(true);
+        for (int i = 0; i < 20; i++) {
+            assertThat(readsFromTwo(true)).isEqualTo(quickest);
+        }
+
+        assertThat(readsFromTwo(false)).isEqualTo(quickest);
+        assertThat(readsFromTwo(true)).isNotEqualTo(quickest);
+
+        stage.pass(1_000);
+        assertThat(readsFromTwo(true)).isEqualTo(quickest);
+    }
+
     @Test
     void aReadBeginsAnewByTheRingThatHasCome() {
         readsFromAll();
