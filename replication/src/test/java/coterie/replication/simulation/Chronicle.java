@@ -14,6 +14,10 @@ import coterie.consensus.raft.RaftState;
 import coterie.consensus.zab.ZabState;
 import coterie.replication.agreed.AgreedCodec;
 import coterie.replication.agreed.AgreedState;
+import coterie.replication.api.Evidence;
+import coterie.replication.api.WriteOutcome;
+import coterie.replication.message.Message;
+import coterie.replication.message.Reply;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.Membership;
@@ -26,6 +30,7 @@ import coterie.storage.codec.MalformedException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -52,6 +57,7 @@ final class Chronicle {
     private final Map<Vote, Map<NodeId, Long>> ballots = new LinkedHashMap<>();
     private final List<Consumer<Membership>> onEpoch = new ArrayList<>();
     private final TreeMap<LogSlot, Item> items = new TreeMap<>();
+    private final Map<Evidence, Topology> newestWhenSent = new HashMap<>();
     private AgreedState latest;
     private Voters voters;
 
@@ -258,6 +264,27 @@ final class Chronicle {
         if (slot != null) {
             reached.put(node, slot);
         }
+    }
+
+    /** A node sends a message, which may be its answer to a write that it was handed. */
+    void sent(Message message) {
+        if (message instanceof Reply.Forwarded reply
+                && reply.outcome() instanceof WriteOutcome.Written written) {
+            newestWhenSent.put(written.evidence(), latest.membership().topology());
+        }
+    }
+
+    /**
+     * The newest rings when a write's coordinator answered, or later. The answer's way back may
+     * take seconds, in which a change of the ring takes the write along like any other.
+     *
+     * @param asked the node that the client has asked
+     */
+    Topology newestWhenAnswered(Evidence evidence, NodeId asked) {
+        Topology now = latest.membership().topology();
+        return evidence.coordinator().equals(asked)
+                ? now
+                : newestWhenSent.getOrDefault(evidence, now);
     }
 
     /** Whether the reads by the one meet the writes by the other. */

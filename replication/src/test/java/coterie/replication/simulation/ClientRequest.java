@@ -2,6 +2,7 @@ package coterie.replication.simulation;
 
 import coterie.replication.api.Failure;
 import coterie.replication.api.ListOutcome;
+import coterie.ring.NodeId;
 import coterie.ring.Topology;
 import java.util.Arrays;
 import java.util.function.Consumer;
@@ -81,6 +82,11 @@ final class ClientRequest {
         return outcome instanceof ListOutcome.Listed listed
                 ? "keys " + listed.keys().stream().map(Arrays::toString).toList()
                 : outcome.toString();
+    }
+
+    /** Whom the client has asked. */
+    NodeId node() {
+        return process.self();
     }
 
     /** The newest rings when it began. */

@@ -110,7 +110,7 @@ final class Judge {
                         Rule.CONTEXT_IS_HONOURED,
                         reader + " shows less than it was to show: " + context);
             }
-            checkEvidence(key, ask, read.evidence(), request.rings(), reader);
+            checkEvidence(key, ask, read.evidence(), request, true);
             return context;
         }
 
@@ -231,7 +231,7 @@ final class Judge {
                         Rule.CONTEXT_IS_HONOURED,
                         writer + " got a context that covers less: " + context);
             }
-            checkEvidence(key, ask, evidence, null, writer);
+            checkEvidence(key, ask, evidence, request, false);
             return context;
         }
 
@@ -304,7 +304,9 @@ final class Judge {
      * that begin later must meet it, and a read the writes from before it began.
      */
     private void checkEvidence(
-            Key key, Ask ask, Evidence evidence, @Nullable Topology readSince, String what) {
+            Key key, Ask ask, Evidence evidence, ClientRequest request, boolean isRead) {
+        String what = "'" + request + "'";
+        Topology readSince = isRead ? request.rings() : null;
         Topology topology = cluster.chronicle().topology(evidence.epoch());
         if (topology == null) {
             findings.broken(Rule.EVIDENCE_COUNTS, what + " rests on no epoch: " + evidence);
@@ -327,9 +329,10 @@ final class Judge {
         findings.require(
                 counts, Rule.EVIDENCE_COUNTS, what + " rests on " + evidence + " of " + lists);
         if (!ask.isSloppy()) {
+            Topology newest = cluster.chronicle().newestWhenAnswered(evidence, request.node());
             boolean meets =
                     readSince == null
-                            ? Chronicle.meets(cluster.topology(), topology, partition, n)
+                            ? Chronicle.meets(newest, topology, partition, n)
                             : topology.epoch().compareTo(readSince.epoch()) >= 0
                                     || Chronicle.meets(topology, readSince, partition, n);
             findings.require(

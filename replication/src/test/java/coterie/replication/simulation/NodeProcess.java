@@ -180,6 +180,7 @@ final class NodeProcess {
             return;
         }
         NodeId target = sabotage.target(to, message);
+        cluster.chronicle().sent(said);
         Packet packet = encode(said);
         cluster.narrator().sent(self(), target, packet);
         if (!admits(target)) {
