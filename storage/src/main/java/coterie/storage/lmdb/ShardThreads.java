@@ -69,6 +69,7 @@ final class ShardThreads implements Host {
         this.prefetcher = prefetcher;
         this.log = new ShardLog(name, System.getLogger(Engine.class.getName()));
         committing = Executors.newSingleThreadExecutor(named("-drain"));
+        committing.execute(Niceness::yieldToClients);
         reading =
                 new ThreadPoolExecutor(
                         1,

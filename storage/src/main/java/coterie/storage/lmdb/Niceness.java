@@ -1,0 +1,44 @@
+package coterie.storage.lmdb;
+
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.ValueLayout;
+import java.lang.invoke.MethodHandle;
+import java.util.Locale;
+
+/**
+ * Lets a thread yield to those for which clients wait, by nice(2). Java's own priorities do nothing
+ * on Linux, and elsewhere nice would lower the whole process, so there it is left out.
+ */
+final class Niceness {
+
+    /**
+     * A fifth of another thread's share. A thread that gets less could fall behind, or keep the
+     * whole JVM waiting for a safepoint.
+     */
+    static final int BACKGROUND = 7;
+
+    private Niceness() {}
+
+    /** Lowers the calling thread's priority for good. Where that fails it stays as it is. */
+    @SuppressWarnings("restricted") // native access is granted to all, for LMDB
+    static void yieldToClients() {
+        if (!System.getProperty("os.name").toLowerCase(Locale.ROOT).contains("linux")) {
+            return;
+        }
+        Linker linker = Linker.nativeLinker();
+        FunctionDescriptor signature = FunctionDescriptor.ofVoid(ValueLayout.JAVA_INT);
+        linker.defaultLookup()
+                .find("nice")
+                .map(function -> linker.downcallHandle(function, signature))
+                .ifPresent(Niceness::call);
+    }
+
+    private static void call(MethodHandle nice) {
+        try {
+            nice.invokeExact(BACKGROUND);
+        } catch (Throwable e) {
+            throw new AssertionError("a call of nice throws nothing", e);
+        }
+    }
+}
