@@ -17,11 +17,17 @@ final class Backlog {
      */
     static final int LOG_FACTOR = 4;
 
-    /** The longest that a record stays in the log alone, while the disk has room; for each step. */
+    /**
+     * The most rows of a batch, whatever the memory. Each may take a page, and a stop, a backup and
+     * a start after a crash wait for them all.
+     */
+    static final int MOST_ROWS = 1 << 17;
+
+    /** The longest that a record stays in the log alone where a shard has little memory. */
     static final long MAX_AGE_NANOS = 5_000_000_000L;
 
-    /** More memory takes longer to fill, and is of no use unless it may. */
-    static final long AGE_STEP_BYTES = 16L << 20;
+    /** For each such step of memory it may stay as long again, or the memory would never fill. */
+    private static final long AGE_STEP_BYTES = 16L << 20;
 
     private static final long MOST_AGE_STEPS = 12;
 
@@ -71,6 +77,7 @@ final class Backlog {
     /** Whether it is time for LMDB to take over what there is. */
     boolean isDue(long now) {
         return layers.activeBytes() >= part * memoryBytes
+                || layers.activeRows() >= part * MOST_ROWS
                 || loggedBytes >= part * LOG_FACTOR * memoryBytes
                 || now - activeSince >= part * ageNanos;
     }
@@ -82,6 +89,8 @@ final class Backlog {
 
     /** Whether no more may gather before LMDB has taken over what it has begun with. */
     boolean isFull() {
-        return layers.activeBytes() >= memoryBytes || loggedBytes >= LOG_FACTOR * memoryBytes;
+        return layers.activeBytes() >= memoryBytes
+                || layers.activeRows() >= MOST_ROWS
+                || loggedBytes >= LOG_FACTOR * memoryBytes;
     }
 }

@@ -87,14 +87,7 @@ public final class Engine implements StorageEngine {
         this.tables = tables;
         this.log = log;
         ShardState found =
-                new Recovery(
-                                tables,
-                                log,
-                                disk.space(),
-                                partitioner,
-                                settings.overlayBytes(),
-                                host.log())
-                        .recover();
+                new Recovery(tables, log, disk.space(), partitioner, host.log()).recover();
         dots = new Dots(found, host.random());
         ShardTrees trees = ShardTrees.load(tables, partitioner, found, host);
         ShardState opened = dots.next(false, null);

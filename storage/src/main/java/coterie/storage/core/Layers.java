@@ -1,5 +1,7 @@
 package coterie.storage.core;
 
+import coterie.storage.table.Changes;
+import coterie.storage.table.Table;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.StampedLock;
@@ -120,6 +122,12 @@ final class Layers {
     /** About what is active takes. */
     long activeBytes() {
         return active.bytes();
+    }
+
+    /** How many records and cells are active. */
+    int activeRows() {
+        Changes changes = active.changes();
+        return active.size() + (changes == null ? 0 : changes.rows(Table.CELLS).size());
     }
 
     /** About what LMDB does not hold, synced or not. */

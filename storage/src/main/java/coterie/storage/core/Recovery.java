@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Recovery {
 
-    /** The bytes of rows after which they are committed, unless the shard has memory for more. */
+    /** The bytes of rows after which they are committed. */
     static final long MAX_BATCH_BYTES = 16L << 20;
 
     private final Tables tables;
@@ -36,7 +36,6 @@ final class Recovery {
     private final System.Logger reports;
     private final Map<Table, NavigableMap<byte[], byte @Nullable []>> rows =
             new EnumMap<>(Table.class);
-    private final long batchBytes;
     private long bytes;
 
     /**
@@ -49,9 +48,7 @@ final class Recovery {
             CommitLog log,
             Space space,
             Partitioner partitioner,
-            long overlayBytes,
             System.Logger reports) {
-        this.batchBytes = Math.max(MAX_BATCH_BYTES, overlayBytes);
         this.tables = tables;
         this.log = log;
         this.space = space;
@@ -109,7 +106,7 @@ final class Recovery {
                 reports.log(System.Logger.Level.ERROR, "entry " + number + " of the log", e);
                 damaged = true;
             }
-            if (last != null && bytes >= batchBytes) {
+            if (last != null && bytes >= MAX_BATCH_BYTES) {
                 // The state stays before the damage, so that it is found again after a crash.
                 commit(damaged && stored != null ? stored : last, damaged || stored == null);
             }

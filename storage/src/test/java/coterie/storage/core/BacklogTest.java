@@ -2,6 +2,8 @@ package coterie.storage.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.ring.Key;
+import java.nio.charset.StandardCharsets;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
@@ -54,6 +56,23 @@ class BacklogTest {
         assertThat(larger.isDue(age * 4 / 5 - 1)).isFalse();
         assertThat(larger.isDue(age)).isTrue();
         assertThat(larger.dueNanos(0)).isBetween(age * 4 / 5, age + 1);
+    }
+
+    @Test
+    void manySmallRowsFillItWhateverTheMemory() {
+        Layers layers = new Layers(false);
+        Backlog large = new Backlog(layers, 1L << 30, new SplittableRandom(1));
+        Overlay active = layers.synced().layers().getFirst();
+        for (int row = 0; row < Backlog.MOST_ROWS; row++) {
+            assertThat(large.isFull()).isFalse();
+            byte[] key = Integer.toString(row).getBytes(StandardCharsets.US_ASCII);
+            active.put(
+                    new Overlay.Entry(
+                            Key.of("b", key), key, null, null, new Overlay.Before(null, true)));
+        }
+
+        assertThat(large.isDue(0)).isTrue();
+        assertThat(large.isFull()).isTrue();
     }
 
     @Test

@@ -128,7 +128,6 @@ class DrainTest {
                                 CommitLog.open(disk.log()),
                                 disk.space(),
                                 EngineHarness.PARTITIONER,
-                                0,
                                 log)
                         .recover();
 
