@@ -12,6 +12,7 @@ import coterie.consensus.ProposalOutcome;
 import coterie.consensus.ReplicatedLog;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
+import coterie.consensus.member.LogSettings;
 import coterie.replication.agreed.AgreedCodec;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.agreed.Command;
@@ -48,6 +49,8 @@ public final class Agreement {
     /** Of so many ticks a log that is at rest gets one. */
     private static final int RESTING_TICKS = 5;
 
+    private static final long DOUBT_NANOS = 2 * LogSettings.DEFAULT.heartbeatNanos();
+
     /**
      * The most inputs of which the consequences wait for the disk. Beyond them time stands still
      * for the protocol, messages are lost, as they may be, and proposals are refused.
@@ -68,6 +71,7 @@ public final class Agreement {
     private LogState disk;
     private boolean isUnsaved;
     private boolean isSettling;
+    private long confirmedNanos;
     private volatile AgreementView view = AgreementView.NOBODY;
     private volatile @Nullable AgreedState published;
 
@@ -109,7 +113,7 @@ public final class Agreement {
                         environment,
                         log.tickNanos(),
                         RESTING_TICKS * log.tickNanos(),
-                        () -> log.isAtRest(environment.nanos()),
+                        () -> isAtRest(self),
                         this::tick);
     }
 
@@ -130,6 +134,16 @@ public final class Agreement {
     /** Begins to take part. */
     public void start() {
         ticker.tick();
+    }
+
+    /**
+     * A leader whose heartbeat went unanswered has few tries left, and must not be late for one.
+     */
+    private boolean isAtRest(NodeId self) {
+        long nowNanos = environment.nanos();
+        boolean isDoubted =
+                self.equals(log.leader(nowNanos)) && nowNanos - confirmedNanos >= DOUBT_NANOS;
+        return log.isAtRest(nowNanos) && !isDoubted;
     }
 
     private void tick() {
@@ -333,8 +347,10 @@ public final class Agreement {
             case ProposalOutcome.Refused refused ->
                     answer(refused.id(), new Decision.NotAgreed(reason(refused.cause())));
             case ProposalOutcome.Unknown unknown -> answer(unknown.id(), new Decision.Unknown());
-            case Notice.LeadershipConfirmed leads ->
-                    confirmed.forEach(listens -> listens.accept(leads));
+            case Notice.LeadershipConfirmed leads -> {
+                confirmedNanos = leads.sinceNanos();
+                confirmed.forEach(listens -> listens.accept(leads));
+            }
             case Notice.Learned _, Notice.Installed _ -> {}
         }
     }

@@ -5,9 +5,9 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One side's watch over a connection: it sends a frame that says nothing but "I am here" in each
- * interval that has no other, and gives the connection up when it has heard nothing at all for
- * {@value #MISSED} of them. Used on one loop only.
+ * One side's watch over a connection: it sends a frame that says nothing but "I am here" at each
+ * interval, and gives the connection up when it has heard nothing at all for {@value #MISSED} of
+ * them. Used on one loop only.
  *
  * <p>TCP alone does not notice for minutes that a machine is gone or a cable was cut, and then
  * waits longer and longer before it tries again; a new connection works as soon as the network

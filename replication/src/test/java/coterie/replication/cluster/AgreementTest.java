@@ -19,6 +19,7 @@ import coterie.ring.RingChange;
 import coterie.ring.property.Property;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
@@ -98,6 +99,19 @@ class AgreementTest {
         quartet.loss = 0;
         quartet.run(20 * SECOND);
         assertThat(timersFired(quartet, N4, 10 * SECOND)).as("at rest again").isEqualTo(40);
+    }
+
+    @Test
+    void aLeaderWhoseHeartbeatIsNotAnsweredRestsNoLonger() {
+        Quartet quartet = new Quartet(1, 4);
+        quartet.run(10 * SECOND);
+        NodeId leader = Objects.requireNonNull(quartet.life(N1).agreement.view().leader());
+
+        quartet.loss = 1;
+        quartet.run(SECOND);
+
+        assertThat(timersFired(quartet, leader, SECOND / 4)).isEqualTo(5);
+        assertThat(quartet.life(leader).agreement.view().leader()).isEqualTo(leader);
     }
 
     @Test
