@@ -12,7 +12,6 @@ import coterie.consensus.ProposalOutcome;
 import coterie.consensus.ReplicatedLog;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
-import coterie.consensus.member.LogSettings;
 import coterie.replication.agreed.AgreedCodec;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.agreed.Command;
@@ -49,7 +48,8 @@ public final class Agreement {
     /** Of so many ticks a log that is at rest gets one. */
     private static final int RESTING_TICKS = 5;
 
-    private static final long DOUBT_NANOS = 2 * LogSettings.DEFAULT.heartbeatNanos();
+    /** A leader that nobody has confirmed for so many ticks has missed a heartbeat's answer. */
+    private static final int DOUBT_TICKS = 20;
 
     /**
      * The most inputs of which the consequences wait for the disk. Beyond them time stands still
@@ -142,7 +142,8 @@ public final class Agreement {
     private boolean isAtRest(NodeId self) {
         long nowNanos = environment.nanos();
         boolean isDoubted =
-                self.equals(log.leader(nowNanos)) && nowNanos - confirmedNanos >= DOUBT_NANOS;
+                self.equals(log.leader(nowNanos))
+                        && nowNanos - confirmedNanos >= DOUBT_TICKS * log.tickNanos();
         return log.isAtRest(nowNanos) && !isDoubted;
     }
 

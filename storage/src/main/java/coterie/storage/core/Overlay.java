@@ -12,8 +12,11 @@ import coterie.storage.table.RowMap.Place;
 import coterie.storage.table.Table;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -97,7 +100,20 @@ final class Overlay {
         }
     }
 
-    private final RowMap<Entry> records = new RowMap<>();
+    private static final RowMap.Maps CONCURRENT =
+            new RowMap.Maps() {
+                @Override
+                public <K, V> Map<K, V> hashed() {
+                    return new ConcurrentHashMap<>();
+                }
+
+                @Override
+                public <K, V> NavigableMap<K, V> sorted(Comparator<K> order) {
+                    return new ConcurrentSkipListMap<>(order);
+                }
+            };
+
+    private final RowMap<Entry> records = new RowMap<>(CONCURRENT);
     private final NavigableMap<byte[], Place<Entry>> appeared =
             new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
     private volatile @Nullable Changes changes;
@@ -194,7 +210,7 @@ final class Overlay {
     Changes changing() {
         Changes present = changes;
         if (present == null) {
-            present = new Changes();
+            present = new Changes(CONCURRENT);
             changes = present;
         }
         return present;

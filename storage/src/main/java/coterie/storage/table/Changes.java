@@ -40,9 +40,9 @@ public final class Changes {
     private long bytes;
 
     /** None yet. */
-    public Changes() {
+    public Changes(RowMap.Maps maps) {
         for (Table table : Table.BESIDE) {
-            rows.put(table, new RowMap<>());
+            rows.put(table, new RowMap<>(maps));
         }
     }
 

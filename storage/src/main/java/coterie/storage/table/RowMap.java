@@ -2,11 +2,10 @@ package coterie.storage.table;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -20,12 +19,23 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RowMap<V> {
 
-    private final Map<Hashed, Place<V>> byHash = new ConcurrentHashMap<>();
-    private final NavigableMap<byte[], Place<V>> inOrder =
-            new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
+    private final Map<Hashed, Place<V>> byHash;
+    private final NavigableMap<byte[], Place<V>> inOrder;
     private volatile @Nullable Place<V> first;
     private @Nullable Place<V> last;
     private volatile @Nullable Place<V> lastInOrder;
+
+    /** Makes the maps; ones that bear readers, where others than the writer look at the rows. */
+    public interface Maps {
+        <K, V> Map<K, V> hashed();
+
+        <K, V> NavigableMap<K, V> sorted(Comparator<K> order);
+    }
+
+    public RowMap(Maps maps) {
+        this.byHash = maps.hashed();
+        this.inOrder = maps.<byte[], Place<V>>sorted(Arrays::compareUnsigned);
+    }
 
     /** Where a key's newest row is. */
     public static final class Place<V> {

@@ -52,7 +52,7 @@ class LedgerTest {
     void theOldestHintIsFoundWithoutPassingAllThatWereDelivered() {
         Ledger ledger = Ledger.EMPTY;
         for (; delivered < HINTS; delivered++) {
-            Changes changes = new Changes();
+            Changes changes = new Changes(new PlainMaps());
             changes.grow(TARGET, delivered == 0 ? HINTS : -1, 0);
             ledger = ledger.after(changes, new Order());
 

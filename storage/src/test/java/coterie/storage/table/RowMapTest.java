@@ -25,7 +25,7 @@ final class RowMapTest {
                 Gen.longs(),
                 seed -> {
                     SplittableRandom random = new SplittableRandom(seed);
-                    RowMap<Integer> map = new RowMap<>();
+                    RowMap<Integer> map = new RowMap<>(new PlainMaps());
                     NavigableMap<byte[], Integer> model = new TreeMap<>(Arrays::compareUnsigned);
                     for (int step = 0; step < STEPS; step++) {
                         byte[] key = key(random);
