@@ -56,6 +56,27 @@ class RingDutiesTest {
         return rehearsal;
     }
 
+    private static long ticksIn(Rehearsal rehearsal, NodeId node, long nanos) {
+        int before = rehearsal.life(node).looks;
+        rehearsal.run(nanos);
+        return (rehearsal.life(node).looks - before) / membership(rehearsal, node).states().size();
+    }
+
+    @Test
+    void theyTickSeldomAtRestAndOftenWhileAMemberIsAway() {
+        Rehearsal rehearsal = settled(13, 5);
+        NodeId follower = anotherThan(leader(rehearsal));
+        assertThat(ticksIn(rehearsal, follower, 10 * SECOND)).as("at rest").isBetween(19L, 21L);
+
+        rehearsal.crash(N5);
+        rehearsal.life(follower).duties.reachChanged();
+        assertThat(ticksIn(rehearsal, follower, SECOND)).as("at once").isBetween(9L, 11L);
+
+        rehearsal.start(N5);
+        rehearsal.run(5 * SECOND);
+        assertThat(ticksIn(rehearsal, follower, 10 * SECOND)).as("again").isBetween(19L, 21L);
+    }
+
     @Test
     void foundersDoWithoutALeaseUntilTheyWereGivenOne() {
         Rehearsal rehearsal = new Rehearsal(12, 3);

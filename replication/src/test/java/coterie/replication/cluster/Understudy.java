@@ -23,6 +23,10 @@ final class Understudy implements Environment, AgreementListener, RingPort {
     final RingDuties duties;
     final DiskRegistration registration;
     long pausedUntil;
+
+    /** How often the duties have asked whether a member can be reached; they do at each tick. */
+    int looks;
+
     private final Rehearsal rehearsal;
     private final RandomGenerator chance;
     private final double clockRate;
@@ -182,6 +186,7 @@ final class Understudy implements Environment, AgreementListener, RingPort {
 
     @Override
     public boolean isReachable(NodeId member) {
+        looks++;
         return rehearsal.isReachable(self, member);
     }
 

@@ -15,6 +15,7 @@ import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
 import io.vertx.core.Vertx;
+import io.vertx.core.internal.net.NetSocketInternal;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
@@ -71,6 +72,40 @@ class OutboxTest {
             assertThat(outbox.add(PING)).isFalse();
             outbox.clear();
             assertThat(outbox.add(PING)).isTrue();
+        } finally {
+            Fixture.await(vertx.close());
+        }
+    }
+
+    @Test
+    void aMessageTakesThePlaceOfTheNextHeartbeatAndOfNoLaterOne() throws Exception {
+        Vertx vertx = Vertx.vertx();
+        try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            TransportCounters counters = new TransportCounters();
+            Peers peers = new Peers(settingsOfNoPort(), counters);
+            ShardLoop loop = new ShardLoop(vertx, 0, peers, fault -> assertThat(fault).isNull());
+            Outbox outbox = new Outbox(loop, Fixture.LIMITS, counters);
+            loop.context()
+                    .runOnContext(_ ->
+                            vertx.createNetClient()
+                                    .connect(server.getLocalPort(), "127.0.0.1")
+                                    .onSuccess(socket -> {
+                                        outbox.open((NetSocketInternal) socket, PING_BYTES);
+                                        outbox.add(PING);
+                                    }));
+            try (RawPeer peer = new RawPeer(server.accept())) {
+                assertThat(peer.readFrame()).isEqualTo(RawPeer.bytesOf(PING));
+
+                loop.execute(() -> {
+                    outbox.addHeartbeat();
+                    outbox.add(PING);
+                });
+                assertThat(peer.readFrame()).isEqualTo(RawPeer.bytesOf(PING));
+
+                loop.execute(outbox::addHeartbeat);
+                loop.execute(outbox::addHeartbeat);
+                assertThat(peer.readFrame()).containsExactly(Heartbeat.KIND);
+            }
         } finally {
             Fixture.await(vertx.close());
         }

@@ -2,14 +2,17 @@ package coterie.storage.lmdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.storage.core.StorageSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Random;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
 
 @EnabledOnOs(OS.LINUX)
 final class NicenessTest {
@@ -34,5 +37,17 @@ final class NicenessTest {
 
         assertThat(yielded.get()).isEqualTo(Math.min(NICEST, usual + Niceness.BACKGROUND));
         assertThat(ofThisThread()).isEqualTo(usual);
+    }
+
+    @Test
+    void aShardsDrainYields(@TempDir Path folder)
+            throws IOException, ExecutionException, InterruptedException {
+        try (Shop shop = new Shop(folder, StorageSettings.defaults(1), new Random(1))) {
+            FutureTask<Integer> ofDrain = new FutureTask<>(NicenessTest::ofThisThread);
+            shop.shard.threads().beforeCommits(ofDrain);
+
+            assertThat(ofDrain.get())
+                    .isEqualTo(Math.min(NICEST, ofThisThread() + Niceness.BACKGROUND));
+        }
     }
 }
