@@ -3,14 +3,21 @@ package coterie.benchmarks.load;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * Reads the processor time that processes of this machine have used, user and kernel together; its
  * resolution is that of the kernel's accounts, 10 ms.
  *
  * @param pids the processes' ids; none where they are not known or run elsewhere
+ * @param uncounted the part of their time so far that does not count
  */
-public record CpuTime(List<Long> pids) {
+public record CpuTime(List<Long> pids, Supplier<Duration> uncounted) {
+
+    /** All of their time. */
+    public CpuTime(List<Long> pids) {
+        this(pids, () -> Duration.ZERO);
+    }
 
     /** That of the program itself. */
     public static CpuTime ofThisProcess() {
@@ -28,6 +35,6 @@ public record CpuTime(List<Long> pids) {
             }
             sum = sum.plus(used.get());
         }
-        return pids.isEmpty() ? Optional.empty() : Optional.of(sum);
+        return pids.isEmpty() ? Optional.empty() : Optional.of(sum.minus(uncounted.get()));
     }
 }

@@ -31,6 +31,7 @@ public final class DevProcess implements AutoCloseable {
     private final List<Endpoint> endpoints;
     private final String returning;
     private final Thread onExit;
+    private volatile NodeThreads returned = NodeThreads.NONE;
 
     private DevProcess(Process process, int nodes, Path folder, int httpPort) {
         this.process = process;
@@ -97,10 +98,25 @@ public final class DevProcess implements AutoCloseable {
         return endpoints;
     }
 
-    /** The nodes that stay. */
-    Subject staying() {
+    /** The nodes that stay, with this processor time. */
+    Subject staying(CpuTime counted) {
         List<Endpoint> staying = endpoints.subList(0, endpoints.size() - 1);
-        return new Subject(staying, new Routing.Spread(staying.size()), cpuTime());
+        return new Subject(staying, new Routing.Spread(staying.size()), counted);
+    }
+
+    /**
+     * The process's time without that of the last node's threads. They are known as those that
+     * begin with it, so it is started anew.
+     *
+     * @throws IOException if the system does not tell threads apart
+     */
+    CpuTime cpuTimeOfStaying() throws IOException {
+        kill();
+        restart();
+        if (returned.tasks().isEmpty()) {
+            throw new IOException("only Linux tells the processor time of a node's threads");
+        }
+        return new CpuTime(List.of(process.pid()), () -> returned.used());
     }
 
     /** That of all of its nodes. */
@@ -116,8 +132,10 @@ public final class DevProcess implements AutoCloseable {
 
     /** Starts it again, and waits until it serves. */
     void restart() throws IOException {
+        NodeThreads staying = NodeThreads.of(process.pid());
         input.println("start " + returning);
         await("started ");
+        returned = NodeThreads.of(process.pid()).since(staying);
     }
 
     /** Deletes all that it has. */

@@ -63,6 +63,12 @@ public final class RepairCommand implements Callable<Integer> {
     private double awaySeconds;
 
     @Option(
+            names = "--staying",
+            description =
+                    "Leave the threads of the node that comes and goes out of 'server µs'. Linux only.")
+    private boolean countsStaying;
+
+    @Option(
             names = "--http-port",
             paramLabel = "PORT",
             defaultValue = "8401",
@@ -111,7 +117,9 @@ public final class RepairCommand implements Callable<Integer> {
         try (DevProcess cluster =
                         DevProcess.start(launcher, 3, httpPort, folder, List.of(), List.of());
                 ClusterView view = new ClusterView(cluster.endpoints())) {
-            Session session = new Session(plan, variant, cluster, new Conductor(cluster, view));
+            Subject staying =
+                    cluster.staying(countsStaying ? cluster.cpuTimeOfStaying() : cluster.cpuTime());
+            Session session = new Session(plan, variant, staying, new Conductor(cluster, view));
             if (!session.load(progress)) {
                 progress.line("some keys could not be loaded");
                 return false;
@@ -127,22 +135,22 @@ public final class RepairCommand implements Callable<Integer> {
     private final class Session {
         private final Plan plan;
         private final Variant variant;
-        private final DevProcess cluster;
+        private final Subject staying;
         private final Conductor conductor;
         private final Contexts contexts;
         private final SplittableRandom random;
 
-        Session(Plan plan, Variant variant, DevProcess cluster, Conductor conductor) {
+        Session(Plan plan, Variant variant, Subject staying, Conductor conductor) {
             this.plan = plan;
             this.variant = variant;
-            this.cluster = cluster;
+            this.staying = staying;
             this.conductor = conductor;
             this.contexts = new Contexts(plan.keys(), plan.contextsPerClient());
             this.random = new SplittableRandom(plan.seed());
         }
 
         boolean load(Progress progress) throws InterruptedException {
-            Bench.Trial trial = new Bench.Trial(variant, cluster.staying(), contexts);
+            Bench.Trial trial = new Bench.Trial(variant, staying, contexts);
             return new Bench(plan, progress).load(trial);
         }
 
@@ -194,7 +202,7 @@ public final class RepairCommand implements Callable<Integer> {
         }
 
         private LoadRun loadRun(Plan lasting, Variant load) {
-            return new LoadRun(lasting, cluster.staying(), load, contexts, random.split());
+            return new LoadRun(lasting, staying, load, contexts, random.split());
         }
     }
 }

@@ -12,6 +12,8 @@ import java.net.ServerSocket;
 import java.util.List;
 import java.util.OptionalDouble;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import picocli.CommandLine;
 
 class RepairCommandTest {
@@ -47,6 +49,23 @@ class RepairCommandTest {
                         "refill",
                         "quiet");
         assertThat(out.toString()).contains("anti-entropy ", "handoff ", "rebuild ", "refill ");
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void theNodesThatStayCanBeCountedAlone() throws IOException {
+        int status =
+                run(
+                        "--launcher=" + String.join(",", QuickLauncher.words()),
+                        "--http-port=" + freePort(),
+                        "--staying",
+                        "--work=REFILL",
+                        "--keys=50",
+                        "--seconds=0.2",
+                        "--warmup=0.2",
+                        "--clients=4");
+        assertThat(status).as(err.toString()).isZero();
+        assertThat(out.toString()).containsPattern("quiet .*\\) +\\d+\\.\\d ");
     }
 
     @Test

@@ -1,0 +1,54 @@
+package coterie.benchmarks.load;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Event loops and storage threads of the nodes in a process, as Linux shows them; none on other
+ * systems. The collector and the compiler work for all nodes, and are not among them.
+ *
+ * @param tasks their folders under {@code /proc}
+ */
+record NodeThreads(List<Path> tasks) {
+    static final NodeThreads NONE = new NodeThreads(List.of());
+
+    /** Those that the process has now. */
+    static NodeThreads of(long pid) {
+        try (Stream<Path> all = Files.list(Path.of("/proc", Long.toString(pid), "task"))) {
+            return new NodeThreads(all.filter(NodeThreads::isOfANode).toList());
+        } catch (IOException _) {
+            return NONE;
+        }
+    }
+
+    private static boolean isOfANode(Path task) {
+        String name = read(task.resolve("comm"), "");
+        return name.startsWith("vert.x-") || name.startsWith("shard-");
+    }
+
+    /** Those that have begun since the others were listed. */
+    NodeThreads since(NodeThreads earlier) {
+        return new NodeThreads(tasks.stream().filter(one -> !earlier.tasks.contains(one)).toList());
+    }
+
+    /** The processor time of those that have not ended. */
+    Duration used() {
+        return Duration.ofNanos(
+                tasks.stream()
+                        .map(task -> read(task.resolve("schedstat"), "0").split(" ", 2)[0])
+                        .mapToLong(Long::parseLong)
+                        .sum());
+    }
+
+    private static String read(Path file, String ofEnded) {
+        try {
+            return Files.readString(file);
+        } catch (IOException _) {
+            return ofEnded;
+        }
+    }
+}
