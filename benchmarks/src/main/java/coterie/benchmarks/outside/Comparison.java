@@ -1,6 +1,5 @@
 package coterie.benchmarks.outside;
 
-import coterie.benchmarks.load.Bench;
 import coterie.benchmarks.load.KeyDistribution;
 import coterie.benchmarks.load.Mix;
 import coterie.benchmarks.load.Quorums;
@@ -69,11 +68,22 @@ final class Comparison {
         return cases.stream().map(one -> one.with(strict(one.name(), mix, 2))).toList();
     }
 
-    List<Section> measure(Subject bare) throws IOException, InterruptedException {
+    /** Coterie and the other stores. */
+    List<Section> beside() throws IOException, InterruptedException {
         Section writes = compared("writes", "Writes alone", under(Mix.W, stores));
         Section mixed = compared("mixed", "Half reads, half writes", stores);
-        Section tail = tail(mixed.rows().getFirst().perSecond());
         Section reads = compared("reads", "Reads alone", under(Mix.C, stores));
+        List<Section> sections = new ArrayList<>(List.of(mixed, writes, reads));
+        sections.addAll(strongKeys());
+        return sections;
+    }
+
+    /**
+     * Coterie by itself. The other stores are to have ended, since what they flush and compact
+     * would be in its tail and among its disk's bytes.
+     */
+    List<Section> alone(Subject bare) throws IOException, InterruptedException {
+        Section tail = tail();
         Section single =
                 compared(
                         "bare",
@@ -87,10 +97,7 @@ final class Comparison {
                         "merging",
                         "Each read followed by a write that merges what it found",
                         under(Mix.M, List.of(siblings, coterie)));
-        List<Section> sections =
-                new ArrayList<>(List.of(mixed, writes, reads, single, merging, tail, disk()));
-        sections.addAll(strongKeys());
-        return sections;
+        return List.of(single, merging, tail, disk());
     }
 
     /** Of the other stores only etcd is linearizable. */
@@ -146,14 +153,20 @@ final class Comparison {
         return new Section(name, title, ratios, rows, Optional.empty());
     }
 
-    private Section tail(double peak) throws IOException, InterruptedException {
-        Row row =
-                ground.rows(
-                                List.of(
-                                        coterie.with(
-                                                RateCurve.atRate(
-                                                        COTERIE, coterie, TAIL_SHARE * peak))))
-                        .getFirst();
+    /** One run without a pause, so long that the nodes bring batches into LMDB during it. */
+    private Row sustained(Ground.Case load, Duration length)
+            throws IOException, InterruptedException {
+        RunResult run = load.bench().lasting(Duration.ZERO, length).measure(load.trial(), 1);
+        ground.checkNodes(load);
+        return Row.of(load.name(), load.trial().variant().rate(), List.of(run));
+    }
+
+    private Section tail() throws IOException, InterruptedException {
+        Duration heat = ground.scale().heat();
+        RunResult _ = coterie.bench().measure(coterie.trial(), 0);
+        Row peak = sustained(coterie.with(strict("the peak", Mix.A, 2)), heat);
+        Variant slower = RateCurve.atRate(COTERIE, coterie, TAIL_SHARE * peak.perSecond());
+        Row row = sustained(coterie.with(slower), heat.multipliedBy(2));
         String ratio =
                 String.format(
                         Locale.ROOT,
@@ -163,37 +176,31 @@ final class Comparison {
                 "tail",
                 "Half reads, half writes, at 60 % of the peak",
                 List.of(ratio),
-                List.of(row),
+                List.of(row, peak),
                 Optional.empty());
     }
 
-    /**
-     * Without a pause, and for longer than a turn, since a store writes part of its bytes later.
-     */
-    private Section disk() throws InterruptedException {
+    private Section disk() throws IOException, InterruptedException {
         List<String> ratios = new ArrayList<>();
         List<Row> rows = new ArrayList<>();
         for (KeyDistribution.Name keys :
                 List.of(KeyDistribution.Name.zipfian, KeyDistribution.Name.uniform)) {
             Variant usual = strict(keys + " keys", Mix.W, 2);
-            Bench.Trial trial =
+            Ground.Case load =
                     coterie.with(
-                                    new Variant(
-                                            usual.name(),
-                                            Mix.W,
-                                            keys,
-                                            usual.clients(),
-                                            0,
-                                            usual.quorums()))
-                            .trial();
-            RunResult _ = coterie.bench().measure(trial, 0);
+                            new Variant(
+                                    usual.name(),
+                                    Mix.W,
+                                    keys,
+                                    usual.clients(),
+                                    0,
+                                    usual.quorums()));
+            RunResult _ = load.bench().measure(load.trial(), 0);
+            Duration length = ground.scale().heat().multipliedBy(2);
             double before = DiskWrites.bytes();
-            RunResult run =
-                    coterie.bench()
-                            .lasting(Duration.ZERO, ground.scale().heat().dividedBy(2))
-                            .measure(trial, 1);
-            double ratio =
-                    (DiskWrites.bytes() - before) / run.tally().succeeded() / Ground.VALUE_BYTES;
+            Row row = sustained(load, length);
+            double writes = row.runs().median(run -> run.tally().succeeded());
+            double ratio = (DiskWrites.bytes() - before) / writes / Ground.VALUE_BYTES;
             ratios.add(
                     Double.isNaN(ratio)
                             ? "the system does not tell"
@@ -202,7 +209,7 @@ final class Comparison {
                                     "%s: %.1f times the clients' bytes",
                                     usual.name(),
                                     ratio));
-            rows.add(Row.of(usual.name(), 0, List.of(run)));
+            rows.add(row);
         }
         return new Section(
                 "disk",

@@ -108,7 +108,7 @@ public final class PeersCommand implements Callable<Integer> {
                     return 1;
                 }
             }
-            OutsideTable table = new OutsideTable(measure(ground, peers));
+            OutsideTable table = new OutsideTable(measure(ground, peers, running));
             tables.write(
                     "peers",
                     command,
@@ -142,7 +142,8 @@ public final class PeersCommand implements Callable<Integer> {
         return List.copyOf(all.values());
     }
 
-    private static List<Section> measure(Ground ground, Map<String, Subject> peers)
+    private static List<Section> measure(
+            Ground ground, Map<String, Subject> peers, List<Processes> ofPeers)
             throws IOException, InterruptedException {
         try (ServeProcesses cluster = ServeProcesses.start(ground.nodes());
                 BareProcess bare =
@@ -151,7 +152,12 @@ public final class PeersCommand implements Callable<Integer> {
                                 Runtime.getRuntime().availableProcessors(),
                                 JvmFlags.ofFirst(cluster.subject().processes().pids()))) {
             cluster.setBucket(Comparison.BUCKET, "{\"conflict\":\"last-write-wins\"}");
-            return new Comparison(ground, cluster.subject(), peers).measure(bare.subject());
+            Comparison comparison = new Comparison(ground, cluster.subject(), peers);
+            List<Section> sections = new ArrayList<>(comparison.beside());
+            ofPeers.forEach(Processes::close);
+            ofPeers.clear();
+            sections.addAll(comparison.alone(bare.subject()));
+            return sections;
         }
     }
 }
