@@ -15,6 +15,7 @@ import coterie.storage.lmdb.FolderImage;
 import coterie.storage.lmdb.FolderRefusedException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.SortedSet;
 
 /** A data folder of LMDB environments. */
 final class LmdbStorage implements Storage {
@@ -152,6 +153,11 @@ final class LmdbStorage implements Storage {
     @Override
     public FolderImage image() throws IOException {
         return folder.image();
+    }
+
+    @Override
+    public SortedSet<String> buckets(boolean ofCells) throws IOException {
+        return folder.buckets(ofCells);
     }
 
     @Override

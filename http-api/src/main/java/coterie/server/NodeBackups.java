@@ -20,15 +20,9 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.Lock;
 import java.util.function.Consumer;
 
-/**
- * Takes a running node's backups.
- *
- * @param imaging is held with an image, since a backup gives way to whoever waits for its image
- */
+/** Takes a running node's backups, for a caller that asks for one at a time. */
 record NodeBackups(
         ClusterId founded,
         ClusterView cluster,
@@ -36,24 +30,11 @@ record NodeBackups(
         AgreementParts agreement,
         RepairStatus repair,
         CollectionMark mark,
-        Gate gate,
-        Lock imaging,
-        AtomicBoolean isBackingUp)
+        Gate gate)
         implements BackupSource {
 
     @Override
     public void backUp(Target target) throws IOException {
-        isBackingUp.set(true);
-        imaging.lock();
-        try {
-            write(target);
-        } finally {
-            isBackingUp.set(false);
-            imaging.unlock();
-        }
-    }
-
-    private void write(Target target) throws IOException {
         // All that the manifest claims is looked up before the image, which can only hold more.
         long nowMillis = System.currentTimeMillis();
         RepairStatus.Comparisons compared = await(repair::comparisons);
@@ -92,20 +73,10 @@ record NodeBackups(
 
     @Override
     public Buckets buckets() throws IOException {
-        if (isBackingUp.get()) {
-            throw new IOException("a backup of this node is under way");
-        }
-        imaging.lock();
-        try (FolderImage image = storage.image()) {
-            SortedSet<String> strong = image.buckets(true);
-            strong.removeIf(bucket -> !Key.isBucket(bucket));
-            return new Buckets(
-                    image.buckets(false),
-                    strong,
-                    new TreeSet<>(cluster.agreed().buckets().keySet()));
-        } finally {
-            imaging.unlock();
-        }
+        SortedSet<String> strong = storage.buckets(true);
+        strong.removeIf(bucket -> !Key.isBucket(bucket));
+        return new Buckets(
+                storage.buckets(false), strong, new TreeSet<>(cluster.agreed().buckets().keySet()));
     }
 
     @Override

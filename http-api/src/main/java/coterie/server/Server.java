@@ -32,8 +32,6 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -152,16 +150,7 @@ public final class Server {
                 new KnownAddresses(identity, node, transport),
                 stores,
                 repair,
-                new NodeBackups(
-                        clusterId,
-                        node,
-                        storage,
-                        agreement,
-                        repair,
-                        collected,
-                        gate,
-                        new ReentrantLock(),
-                        new AtomicBoolean()),
+                new NodeBackups(clusterId, node, storage, agreement, repair, collected, gate),
                 node.reports(),
                 sampler::samples,
                 gate,

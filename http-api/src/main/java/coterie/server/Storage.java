@@ -5,6 +5,7 @@ import coterie.storage.StorageEngine;
 import coterie.storage.lmdb.DurableFile;
 import coterie.storage.lmdb.FolderImage;
 import java.io.IOException;
+import java.util.SortedSet;
 
 /** A node's data folder, held open. */
 interface Storage {
@@ -29,6 +30,9 @@ interface Storage {
 
     /** All shards as they are now. */
     FolderImage image() throws IOException;
+
+    /** The buckets that have records, or listed cells. */
+    SortedSet<String> buckets(boolean ofCells) throws IOException;
 
     /** The release that made it, from 1. */
     int madeBy();

@@ -23,6 +23,7 @@ import coterie.storage.StorageStatistics;
 import coterie.storage.TombstoneScan;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.UpdateOutcome.Cause;
+import coterie.storage.codec.MalformedException;
 import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.core.UpdateQueue.Offer;
 import coterie.storage.core.UpdateQueue.Pending;
@@ -39,6 +40,7 @@ import coterie.storage.table.Table;
 import java.io.IOException;
 import java.util.List;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -302,6 +304,15 @@ public final class Engine implements StorageEngine {
                 groups.ledger().hintBytes(),
                 room.isFull(),
                 isStopped());
+    }
+
+    /** The buckets that have synced records, or listed cells. From any thread. */
+    public SortedSet<String> buckets(boolean ofCells) throws IOException {
+        try {
+            return new BucketNames(tables, layers).all(ofCells);
+        } catch (MalformedException | ClosedStoreException e) {
+            throw new IOException("the buckets cannot be read: " + e.getMessage(), e);
+        }
     }
 
     /** Has the tables take over all that is synced by now. From any thread. */

@@ -16,8 +16,6 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
-import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
@@ -133,24 +131,5 @@ public final class ShardCopy {
                         Tables.put(
                                 transaction, row.table(), row.key().array(), row.value().array())));
         rows.clear();
-    }
-
-    /** The buckets in a listing table, by one seek for each bucket and partition. */
-    public static SortedSet<String> buckets(SortedTables.View view, Table listing)
-            throws IOException {
-        SortedSet<String> buckets = new TreeSet<>();
-        try (SortedTables.Cursor cursor = view.cursor(listing)) {
-            byte[] from = new byte[1];
-            while (cursor.seek(from)) {
-                String bucket = KeyCodec.decodeListingKey(cursor.key().duplicate()).bucket();
-                buckets.add(bucket);
-                from = new byte[Short.BYTES + bucket.length() + 1];
-                cursor.key().duplicate().get(from);
-                from[from.length - 1] = 1;
-            }
-        } catch (MalformedException e) {
-            throw new IOException(e.getMessage(), e);
-        }
-        return buckets;
     }
 }

@@ -13,6 +13,8 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.concurrent.Semaphore;
 import java.util.random.RandomGenerator;
 
@@ -128,6 +130,15 @@ public final class DataFolder implements AutoCloseable {
     /** Its open shards as they are now. From any thread, one image at a time. */
     public FolderImage image() throws IOException {
         return FolderImage.of(path, List.copyOf(shards));
+    }
+
+    /** The buckets of which its open shards have records, or listed cells. From any thread. */
+    public SortedSet<String> buckets(boolean ofCells) throws IOException {
+        SortedSet<String> buckets = new TreeSet<>();
+        for (LmdbShard shard : List.copyOf(shards)) {
+            buckets.addAll(shard.engine().buckets(ofCells));
+        }
+        return buckets;
     }
 
     /** The release that made it, from 1. */

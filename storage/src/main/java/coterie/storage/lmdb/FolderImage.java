@@ -2,15 +2,12 @@ package coterie.storage.lmdb;
 
 import coterie.storage.core.Engine;
 import coterie.storage.core.ShardCopy;
-import coterie.storage.table.Table;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -75,15 +72,6 @@ public final class FolderImage implements AutoCloseable {
 
     public void write(int shard, OutputStream out) throws IOException {
         ShardCopy.write(views.get(shard), out);
-    }
-
-    /** The buckets that have records, or listed cells. */
-    public SortedSet<String> buckets(boolean ofCells) throws IOException {
-        SortedSet<String> buckets = new TreeSet<>();
-        for (LmdbView view : views) {
-            buckets.addAll(ShardCopy.buckets(view, ofCells ? Table.CELL_LISTING : Table.LISTING));
-        }
-        return buckets;
     }
 
     @Override
