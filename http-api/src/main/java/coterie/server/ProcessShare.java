@@ -26,7 +26,7 @@ public record ProcessShare(
      * takes.
      */
     private static final long OVERLAY_BYTES =
-            Math.clamp(Runtime.getRuntime().maxMemory() / 16, 64L << 20, 256L << 20);
+            Math.clamp(Runtime.getRuntime().maxMemory() / 8, 64L << 20, 256L << 20);
 
     /** One to whom it makes no difference whether the node is a member. */
     public ProcessShare(int cores, String version, Consumer<Throwable> broken) {

@@ -23,10 +23,12 @@ final class Backlog {
      */
     static final int MOST_ROWS = 1 << 17;
 
-    /** The longest that a record stays in the log alone where a shard has little memory. */
-    static final long MAX_AGE_NANOS = 5_000_000_000L;
+    /**
+     * So long may a record stay in the log alone for each step of memory, or a large memory would
+     * never fill.
+     */
+    static final long AGE_STEP_NANOS = 5_000_000_000L;
 
-    /** For each such step of memory it may stay as long again, or the memory would never fill. */
     private static final long AGE_STEP_BYTES = 16L << 20;
 
     private static final long MOST_AGE_STEPS = 12;
@@ -47,7 +49,8 @@ final class Backlog {
     Backlog(Layers layers, long memoryBytes, RandomGenerator random) {
         this.layers = layers;
         this.memoryBytes = memoryBytes;
-        this.ageNanos = MAX_AGE_NANOS * Math.clamp(memoryBytes / AGE_STEP_BYTES, 1, MOST_AGE_STEPS);
+        this.ageNanos =
+                AGE_STEP_NANOS * Math.clamp(memoryBytes / AGE_STEP_BYTES, 1, MOST_AGE_STEPS);
         this.random = random;
         this.part = drawn();
     }

@@ -123,7 +123,7 @@ public final class Engine implements StorageEngine {
             throws IOException {
         Tables tables = new Tables(disk.tables(), host.log());
         CommitLog log = CommitLog.open(disk.log());
-        log.keepSpare(settings.overlayBytes());
+        log.keepSpare(Backlog.LOG_FACTOR * settings.overlayBytes());
         try {
             return new Engine(disk, tables, log, partitioner, settings, host);
         } catch (IOException | RuntimeException e) {

@@ -124,16 +124,28 @@ final class Layers {
         return active.bytes();
     }
 
-    /** How many records and cells are active. */
-    int activeRows() {
-        Changes changes = active.changes();
-        return active.size() + (changes == null ? 0 : changes.rows(Table.CELLS).size());
+    /** The same with all that was written over. */
+    long activeWrittenBytes() {
+        return active.writtenBytes();
     }
 
-    /** About what LMDB does not hold, synced or not. */
+    /** How many records, cells and hints are active. */
+    int activeRows() {
+        Changes side = active.changes();
+        return side == null
+                ? active.size()
+                : active.size() + side.rows(Table.CELLS).size() + side.rows(Table.HINTS).size();
+    }
+
+    /**
+     * About what LMDB does not hold, synced or not. What was written over counts, or the log of a
+     * few hot keys would take all the room of a small disk.
+     */
     long bytes() {
         Overlay present = frozen;
-        return unsynced.bytes() + active.bytes() + (present == null ? 0 : present.bytes());
+        return unsynced.bytes()
+                + active.writtenBytes()
+                + (present == null ? 0 : present.writtenBytes());
     }
 
     private void locked(Runnable change) {

@@ -3,6 +3,7 @@ package coterie.storage.core;
 import coterie.ring.Key;
 import coterie.storage.Held;
 import coterie.storage.StoredRecord;
+import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.merkle.Counted;
@@ -19,6 +20,7 @@ import java.util.NavigableMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,6 +69,7 @@ final class Overlay {
     /**
      * One record.
      *
+     * @param knownKey null once it is packed: a key is four more objects for the collector to visit
      * @param recordKey its key in the order of records
      * @param listingKey its key in the listing index, or null if it stands there already and stays
      * @param image null where it is removed
@@ -74,11 +77,19 @@ final class Overlay {
      */
     @SuppressWarnings("ArrayRecordComponent") // compared by nobody
     record Entry(
-            Key key,
+            @Nullable Key knownKey,
             byte[] recordKey,
             byte @Nullable [] listingKey,
             @Nullable Image image,
             Before before) {
+
+        Key key() {
+            try {
+                return knownKey != null ? knownKey : ReadView.keyOf(recordKey);
+            } catch (MalformedException impossible) {
+                throw new IllegalStateException(impossible);
+            }
+        }
 
         /** About what the record takes on disk. */
         long sizeBytes() {
@@ -120,6 +131,7 @@ final class Overlay {
     private final Pack pack = new Pack();
     private volatile int surplus;
     private long bytes;
+    private long overwrittenBytes;
 
     /** The record under a key, or null if LMDB has the last word. */
     @Nullable Held get(byte[] recordKey) {
@@ -132,7 +144,10 @@ final class Overlay {
      * before it stays what LMDB holds.
      */
     void put(Entry entry) {
-        Place<Entry> place = records.place(entry.recordKey());
+        put(entry, records.place(entry.recordKey()));
+    }
+
+    private void put(Entry entry, @Nullable Place<Entry> place) {
         if (place == null) {
             // A listing shows whatever a point read has found, so the point read comes last.
             Place<Entry> added = new Place<>(entry.recordKey(), entry);
@@ -145,7 +160,7 @@ final class Overlay {
             byte[] listingKey = entry.listingKey();
             Entry after =
                     new Entry(
-                            entry.key(),
+                            entry.knownKey(),
                             before.recordKey(),
                             listingKey == null ? before.listingKey() : listingKey,
                             entry.image(),
@@ -187,18 +202,17 @@ final class Overlay {
         int i = 0;
         for (Entry entry : later.entries()) {
             int length = images.lengths()[i];
+            int start = images.starts()[i++];
+            Place<Entry> place = records.place(entry.recordKey());
+            Image before = place == null ? null : place.row().image();
             Image image =
-                    entry.image() == null
-                            ? null
-                            : pack.add(images.bytes(), images.starts()[i], length);
-            i++;
-            put(
-                    new Entry(
-                            entry.key(),
-                            entry.recordKey(),
-                            entry.listingKey(),
-                            image,
-                            entry.before().known()));
+                    entry.image() == null ? null : pack.keep(before, images.bytes(), start, length);
+            if (image != null && image.equals(before)) {
+                overwrittenBytes += length;
+            } else {
+                Before known = entry.before().known();
+                put(new Entry(null, entry.recordKey(), entry.listingKey(), image, known), place);
+            }
         }
         Changes rows = later.changes();
         if (rows != null) {
@@ -252,25 +266,26 @@ final class Overlay {
         }
         Changes side = changes;
         if (side != null) {
-            List<Row> together = new ArrayList<>();
-            for (Table table : Table.BESIDE) {
-                List<Row> into = table == Table.CELLS ? rows : together;
-                for (Place<Changes.Row> place : side.rows(table).sorted()) {
-                    byte[] value = place.row().value();
-                    into.add(
-                            new Row(
-                                    transaction ->
-                                            Tables.put(transaction, table, place.key(), value),
-                                    0));
-                }
-            }
-            // A damaged log must not leave a hint without its place in the order.
-            rows.add(
-                    new Row(
-                            transaction -> together.forEach(row -> row.store().accept(transaction)),
-                            0));
+            // A damaged log must not leave a hint without its place in the order, or take one away
+            // without the note that a comparison is owed for it.
+            addRows(rows, side, Table.CELLS, _ -> true);
+            addRows(rows, side, Table.CELL_LISTING, _ -> true);
+            addRows(rows, side, Table.OWED, _ -> true);
+            addRows(rows, side, Table.HINT_ORDER, row -> row.value() != null);
+            addRows(rows, side, Table.HINTS, _ -> true);
+            addRows(rows, side, Table.HINT_ORDER, row -> row.value() == null);
         }
         return rows;
+    }
+
+    private static void addRows(
+            List<Row> rows, Changes side, Table table, Predicate<Changes.Row> chosen) {
+        for (Place<Changes.Row> place : side.rows(table).sorted()) {
+            byte[] value = place.row().value();
+            if (chosen.test(place.row())) {
+                rows.add(new Row(into -> Tables.put(into, table, place.key(), value), 0));
+            }
+        }
     }
 
     private void store(SortedTables.Transaction transaction, Entry entry) {
@@ -287,8 +302,7 @@ final class Overlay {
         }
         switch (image) {
             case null -> transaction.remove(Table.RECORDS, entry.recordKey());
-            case Image.Packed(byte[] chunk, int at, int length) ->
-                    transaction.put(Table.RECORDS, entry.recordKey(), chunk, at, length);
+            case Image.Packed packed -> packed.store(transaction, entry.recordKey());
             case Image.Fresh(StoredRecord record) -> {
                 Output encoded = new Output();
                 RecordCodec.encode(encoded, record);
@@ -310,5 +324,10 @@ final class Overlay {
     long bytes() {
         Changes side = changes;
         return bytes + (side == null ? 0 : side.bytes());
+    }
+
+    /** The same with the records that were written over, which the log still holds. */
+    long writtenBytes() {
+        return bytes() + overwrittenBytes;
     }
 }

@@ -1,6 +1,7 @@
 package coterie.storage.core;
 
 import coterie.storage.core.Image.Packed;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the bytes of many records in few large arrays. What waits seconds for LMDB is too old for a
@@ -11,25 +12,49 @@ final class Pack {
 
     private static final int FIRST_CHUNK_BYTES = 64 << 10;
 
-    /** ZGC leaves objects from this size on where they are. */
-    private static final int MAX_CHUNK_BYTES = 4 << 20;
+    /**
+     * ZGC leaves objects above 4 MiB where they are, and gives each a multiple of 2 MiB. This one
+     * fills that with its header.
+     */
+    static final int MAX_CHUNK_BYTES = (6 << 20) - 64;
+
+    /** A record grows by about so much when three more replicas have coordinated a write of it. */
+    static final int SPARE_BYTES = 56;
+
+    /**
+     * A new array is this part of all so far, and holds at least so many records. So little memory
+     * lies unused, which no bound counts.
+     */
+    private static final int PART = 4;
 
     private byte[] chunk = {};
     private int used;
+    private long allBytes;
 
-    /** Keeps a copy of these bytes. */
-    Packed add(byte[] bytes, int from, int length) {
-        if (length > MAX_CHUNK_BYTES / 4) {
-            byte[] own = new byte[length];
-            System.arraycopy(bytes, from, own, 0, length);
-            return new Packed(own, 0, length);
+    /**
+     * Keeps a copy of a record's bytes.
+     *
+     * @param before the key's record until now, whose room is used if they fit
+     */
+    Packed keep(@Nullable Image before, byte[] bytes, int from, int length) {
+        Packed packed =
+                before instanceof Packed held && held.sizeBytes() >= length
+                        ? held
+                        : room(length + SPARE_BYTES);
+        packed.take(bytes, from, length);
+        return packed;
+    }
+
+    private Packed room(int length) {
+        int nextBytes = Math.clamp(allBytes / PART, FIRST_CHUNK_BYTES, MAX_CHUNK_BYTES);
+        allBytes += length;
+        if (length > nextBytes / PART) {
+            return new Packed(new byte[length], 0, length);
         }
         if (length > chunk.length - used) {
-            int doubled = Math.clamp(2L * chunk.length, FIRST_CHUNK_BYTES, MAX_CHUNK_BYTES);
-            chunk = new byte[Math.max(doubled, length)];
+            chunk = new byte[nextBytes];
             used = 0;
         }
-        System.arraycopy(bytes, from, chunk, used, length);
         Packed packed = new Packed(chunk, used, length);
         used += length;
         return packed;

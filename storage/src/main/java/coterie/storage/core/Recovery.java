@@ -82,8 +82,8 @@ final class Recovery {
     }
 
     /**
-     * A shard without a state, which is new or has a damaged one. Its numbers go on above all that
-     * its tables know.
+     * A shard that is new, or whose state or log is damaged. Its numbers go on above all that its
+     * tables know, since they may hold rows of entries that are lost.
      */
     private ShardState anew(@Nullable ShardState last) {
         long above;
@@ -126,7 +126,7 @@ final class Recovery {
         reports.log(
                 System.Logger.Level.INFO,
                 tail.numbers().size() + " groups of updates were brought in from the commit log");
-        return commit(last, damaged || stored == null);
+        return commit(damaged ? anew(last) : last, damaged || stored == null);
     }
 
     private void take(Table table, byte[] key, byte @Nullable [] value) {

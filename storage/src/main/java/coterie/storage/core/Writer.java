@@ -151,7 +151,8 @@ public final class Writer {
     private Applier.Leave leave() throws IOException {
         boolean stuck =
                 layers.unsynced().bytes() > 2 * settings.overlayBytes()
-                        || (drain.isStuck() && layers.activeBytes() > 2 * settings.overlayBytes());
+                        || (drain.isStuck()
+                                && layers.activeWrittenBytes() > 2 * settings.overlayBytes());
         if (stuck) {
             return new Applier.Leave(false, false);
         }

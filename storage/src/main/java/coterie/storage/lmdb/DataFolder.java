@@ -35,7 +35,7 @@ public final class DataFolder implements AutoCloseable {
      * The part of the memory in which records of all shards may gather before they go into LMDB:
      * the half of what they take at most.
      */
-    private static final int MEMORY_PART = 16;
+    private static final int MEMORY_PART = 8;
 
     private static final long MIN_OVERLAY_BYTES = 1 << 20;
 

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class CommitLog implements AutoCloseable {
 
     /** The most that segments without a needed entry take, unless more is to be kept. */
-    public static final long MAX_SPARE_BYTES = 64L << 20;
+    public static final long USUAL_SPARE_BYTES = 64L << 20;
 
     /** Beyond this, the memory in which an entry was drafted is given back. */
     private static final int MAX_KEPT_BYTES = 1 << 20;
@@ -40,7 +40,7 @@ public final class CommitLog implements AutoCloseable {
     private long run;
     private int attempts;
     private long needless;
-    private long spareBytes = MAX_SPARE_BYTES;
+    private long spareBytes = USUAL_SPARE_BYTES;
 
     private CommitLog(Segments place, List<Segment> segments) {
         this.place = place;
@@ -172,7 +172,7 @@ public final class CommitLog implements AutoCloseable {
 
     /** So much is released at a time; it is kept, since each new segment is written twice. */
     public void keepSpare(long bytes) {
-        spareBytes = Math.max(MAX_SPARE_BYTES, bytes);
+        spareBytes = Math.max(USUAL_SPARE_BYTES, bytes);
     }
 
     /**

@@ -85,7 +85,7 @@ class BacklogTest {
         backlog.grew(1);
         assertThat(backlog.isFull()).isTrue();
         backlog.isTaken();
-        assertThat(backlog.isDue(Backlog.MAX_AGE_NANOS * 4 / 5 - 1)).isFalse();
-        assertThat(backlog.isDue(Backlog.MAX_AGE_NANOS)).isTrue();
+        assertThat(backlog.isDue(Backlog.AGE_STEP_NANOS * 4 / 5 - 1)).isFalse();
+        assertThat(backlog.isDue(Backlog.AGE_STEP_NANOS)).isTrue();
     }
 }

@@ -2,27 +2,51 @@ package coterie.storage.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
 import coterie.storage.CoordinatedWrite;
+import coterie.storage.Delivered;
 import coterie.storage.EngineHarness;
 import coterie.storage.EngineProbe;
+import coterie.storage.Expected;
+import coterie.storage.Held;
+import coterie.storage.KeepHint;
 import coterie.storage.OwedChange;
+import coterie.storage.SharedRecord;
+import coterie.storage.SiblingLimits;
 import coterie.storage.Slot;
+import coterie.storage.Update;
+import coterie.storage.UpdateOutcome;
 import coterie.storage.log.CommitLog;
 import coterie.storage.log.Segment;
+import coterie.storage.merkle.VersionDigest;
 import coterie.storage.table.Table;
+import coterie.storage.version.Actor;
+import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
+import coterie.storage.version.Dot;
+import coterie.storage.version.Sibling;
+import coterie.storage.version.Siblings;
 import coterie.storage.version.Tombstone;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 /** A drain of several pieces. */
 class DrainTest {
     private static final int KEYS = 3 * Drain.PIECE_ROWS + 1;
+    private static final SiblingLimits LARGE = new SiblingLimits(1, 1 << 20);
+    private static final Dot DOT = new Dot(new Actor(1, 1), 1);
+    private static final Siblings HINTED =
+            Siblings.of(
+                    CausalContext.EMPTY.withVector(DOT),
+                    List.of(new Sibling(DOT, 0, new Content("a/b", new byte[1]))));
 
     private SimulatedHarness shard = new SimulatedHarness(EngineHarness.Bounds.WIDE);
     private int durable;
@@ -87,6 +111,57 @@ class DrainTest {
     }
 
     @Test
+    void keysThatAreWrittenAgainTakeNoMoreMemoryAndTheirLastRecordsAreStored() {
+        write("k");
+        Layers layers = ((Engine) shard.engine()).layers();
+        long once = layers.activeBytes();
+
+        write("k");
+
+        assertThat(layers.activeBytes()).isEqualTo(once);
+        shard.restart();
+        List<Held> read = new ArrayList<>();
+        shard.engine().read(EngineProbe.key("k0"), read::add);
+        shard.runUntil(() -> !read.isEmpty());
+        assertThat(read.getFirst().siblings().values()).hasSize(2);
+    }
+
+    /** Writes one key again and again, closes the shard, and tells what its log takes then. */
+    private long logBytesAfterWriting(int times, int valueBytes) throws IOException {
+        Content value = new Content("a/b", new byte[valueBytes]);
+        List<UpdateOutcome> outcomes = new ArrayList<>();
+        while (outcomes.size() < times) {
+            int before = outcomes.size();
+            Update write = new CoordinatedWrite(null, value, 0, 3, LARGE, true);
+            shard.engine().update(EngineProbe.key("hot"), write, outcomes::add);
+            shard.runUntil(() -> outcomes.size() > before);
+        }
+        assertThat(outcomes).hasOnlyElementsOfType(UpdateOutcome.Durable.class);
+        shard.shut();
+        return shard.disk().opened(StorageSettings.defaults(1)).log().open().stream()
+                .mapToLong(Segment::bytes)
+                .sum();
+    }
+
+    @Test
+    void theLogKeepsTheRoomOfALongBatchForTheNext() throws IOException {
+        long overlayBytes = CommitLog.USUAL_SPARE_BYTES * 3 / 8;
+        EngineHarness.Bounds roomy = new EngineHarness.Bounds(64, 1L << 30, 0);
+        shard = new SimulatedHarness(roomy, Durability.SYNC, overlayBytes, 1);
+
+        assertThat(logBytesAfterWriting(90, 1_000_000))
+                .isBetween(3 * overlayBytes, Backlog.LOG_FACTOR * overlayBytes);
+    }
+
+    @Test
+    void theLogOfAHotKeyTakesNoMoreThanAPartOfLittleRoom() throws IOException {
+        long roomBytes = 8 << 20;
+        shard = new SimulatedHarness(new EngineHarness.Bounds(64, roomBytes, 0));
+
+        assertThat(logBytesAfterWriting(200, 100_000)).isLessThan(roomBytes / 2);
+    }
+
+    @Test
     void noRecordIsCountedTwiceMeanwhile() {
         drainUpTo(2);
 
@@ -116,22 +191,23 @@ class DrainTest {
         shard.restart();
         assertThat(shard.engine().startedEmpty()).isFalse();
         drainUpTo(1);
+
+        assertThat(recoveredWithoutLog().startedEmpty()).isTrue();
+    }
+
+    private ShardState recoveredWithoutLog() throws IOException {
         Engine.Disk disk = shard.disk().opened(StorageSettings.defaults(1));
         for (Segment segment : disk.log().open()) {
             segment.delete();
         }
         System.Logger log = System.getLogger("test");
-
-        ShardState found =
-                new Recovery(
-                                new Tables(disk.tables(), log),
-                                CommitLog.open(disk.log()),
-                                disk.space(),
-                                EngineHarness.PARTITIONER,
-                                log)
-                        .recover();
-
-        assertThat(found.startedEmpty()).isTrue();
+        return new Recovery(
+                        new Tables(disk.tables(), log),
+                        CommitLog.open(disk.log()),
+                        disk.space(),
+                        EngineHarness.PARTITIONER,
+                        log)
+                .recover();
     }
 
     @Test
@@ -152,24 +228,57 @@ class DrainTest {
         assertThat(shard.disk().table(Table.TOMBSTONES)).hasSize(Drain.PIECE_ROWS);
     }
 
-    @Test
-    void hintsReachTheTablesTogetherWithTheirOrder() {
+    private void updateHints(Function<Key, Update> update) {
+        durable = 0;
         for (int i = 0; i < KEYS; i++) {
+            Key key = EngineProbe.key("k" + i);
             shard.engine()
                     .update(
-                            new Slot.Hint(new NodeId("n2"), EngineProbe.key("k" + i)),
-                            new CoordinatedWrite(
-                                    null,
-                                    new Content("a/b", new byte[1]),
-                                    0,
-                                    3,
-                                    EngineProbe.LIMITS),
-                            _ -> {});
+                            new Slot.Hint(new NodeId("n2"), key),
+                            update.apply(key),
+                            _ -> durable++);
         }
-        drainUpTo(1);
+        shard.runUntil(() -> durable == KEYS);
+        shard.drain();
+    }
 
-        shard.runUntil(() -> !shard.disk().table(Table.HINTS).isEmpty());
+    private void keepHints() {
+        updateHints(_ -> new KeepHint(new SharedRecord(HINTED, 3), true));
+    }
 
-        assertThat(shard.disk().table(Table.HINT_ORDER)).hasSize(KEYS);
+    private int rowsOf(Table table) {
+        return shard.disk().table(table).size();
+    }
+
+    @Test
+    void hintsReachTheTablesInPiecesAndNeverBeforeTheirOrder() {
+        keepHints();
+
+        shard.runUntil(() -> rowsOf(Table.HINTS) > 0);
+
+        assertThat(rowsOf(Table.HINT_ORDER)).isEqualTo(KEYS);
+        assertThat(rowsOf(Table.HINTS)).isLessThanOrEqualTo(Drain.PIECE_ROWS);
+    }
+
+    @Test
+    void hintsLeaveTheTablesInPiecesAndNeverAfterTheirOrder() {
+        keepHints();
+        shard.restart();
+        updateHints(key -> new Delivered(new Expected(key, VersionDigest.of(key, HINTED, 3))));
+
+        shard.runUntil(() -> rowsOf(Table.HINT_ORDER) < KEYS);
+
+        assertThat(rowsOf(Table.HINTS)).isZero();
+        assertThat(rowsOf(Table.HINT_ORDER)).isGreaterThanOrEqualTo(KEYS - Drain.PIECE_ROWS);
+    }
+
+    @Test
+    void noNumberOfAHintIsGivenAgainWhereTheLogIsLostAndAPieceIsNot() throws IOException {
+        keepHints();
+        shard.runUntil(() -> rowsOf(Table.HINTS) > 0);
+        byte[] lastRow = shard.disk().table(Table.HINT_ORDER).lastKey();
+        long greatest = ByteBuffer.wrap(lastRow).getLong(lastRow.length - Long.BYTES);
+
+        assertThat(recoveredWithoutLog().sequence()).isGreaterThanOrEqualTo(greatest);
     }
 }

@@ -263,7 +263,7 @@ final class CommitLogTest {
 
     @Test
     void aLargerBatchFindsItsSegmentsAgain() throws IOException {
-        long batchBytes = CommitLog.MAX_SPARE_BYTES + 2 * LogFolder.SEGMENT_BYTES;
+        long batchBytes = CommitLog.USUAL_SPARE_BYTES + 2 * LogFolder.SEGMENT_BYTES;
         try (CommitLog log = open(RUN)) {
             log.keepSpare(batchBytes);
             long last = batchBytes / LogFolder.SEGMENT_BYTES + 3;
@@ -278,15 +278,16 @@ final class CommitLogTest {
     @Test
     void noMoreIsKeptForLaterThanTheBound() throws IOException {
         try (CommitLog log = open(RUN)) {
-            long last = 2 * CommitLog.MAX_SPARE_BYTES / LogFolder.SEGMENT_BYTES + 2;
+            long last = 2 * CommitLog.USUAL_SPARE_BYTES / LogFolder.SEGMENT_BYTES + 2;
             List<Long> sizes = new ArrayList<>();
             for (long number = 1; number <= last; number++) {
                 append(log, number, new byte[2 * HALF_A_SEGMENT]);
                 sizes.add(totalBytes());
             }
-            assertThat(sizes.getLast()).isGreaterThan(2 * CommitLog.MAX_SPARE_BYTES);
+            assertThat(sizes.getLast()).isGreaterThan(2 * CommitLog.USUAL_SPARE_BYTES);
             log.release(last);
-            assertThat(totalBytes()).isEqualTo(CommitLog.MAX_SPARE_BYTES + LogFolder.SEGMENT_BYTES);
+            assertThat(totalBytes())
+                    .isEqualTo(CommitLog.USUAL_SPARE_BYTES + LogFolder.SEGMENT_BYTES);
             append(log, last + 1);
         }
     }
