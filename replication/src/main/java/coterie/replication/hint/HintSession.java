@@ -173,6 +173,7 @@ final class HintSession extends Delivery {
                 isHeld -> {
                     if (isHeld) {
                         shard().happened(Event.HINT_DELIVERED);
+                        shard().latencies().behind(target, shard().environment().nanos());
                         remove(entry);
                     } else {
                         finish(false);

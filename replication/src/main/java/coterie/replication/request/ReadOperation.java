@@ -219,7 +219,7 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
         }
         if (!held.verified()) {
             shard().happened(Event.REPLICA_UNVERIFIED);
-            shard().latencies().unverified(from, shard().environment().nanos());
+            shard().latencies().behind(from, shard().environment().nanos());
         }
         note(from, held.verified() ? ReplicaState.OK : ReplicaState.UNVERIFIED);
         proceed();

@@ -38,8 +38,8 @@ public final class Latencies {
      */
     static final long LOST_ANSWER_NANOS = 6_000_000_000L;
 
-    /** For so long a peer is asked last that has said that it may have forgotten something. */
-    private static final long UNVERIFIED_NANOS = 1_000_000_000L;
+    /** For so long a peer is asked last that was found to be behind. */
+    private static final long BEHIND_NANOS = 1_000_000_000L;
 
     private static final long FIRST_GUESS_NANOS = 10_000_000;
     private static final double MEAN_WEIGHT = 0.1;
@@ -55,8 +55,8 @@ public final class Latencies {
         private long heardNanos;
         private boolean owes;
         private long owesSinceNanos;
-        private boolean wasUnverified;
-        private long unverifiedNanos;
+        private boolean wasBehind;
+        private long behindNanos;
 
         long silentNanos(long now) {
             long silent = owes ? now - owesSinceNanos : 0;
@@ -87,13 +87,13 @@ public final class Latencies {
     }
 
     /**
-     * The peer's reply did not count. Its next ones will hardly do, and each would cost a read one
-     * more round trip and a repair.
+     * The peer has forgotten writes or missed them: its reply did not count, or it took a hint. Its
+     * next replies will hardly do, and each would cost a read one more round trip and a repair.
      */
-    public void unverified(NodeId peer, long now) {
+    public void behind(NodeId peer, long now) {
         Peer heard = peers.computeIfAbsent(peer, _ -> new Peer());
-        heard.wasUnverified = true;
-        heard.unverifiedNanos = now;
+        heard.wasBehind = true;
+        heard.behindNanos = now;
     }
 
     /** The connection broke: what the peer was asked it will not answer any more. */
@@ -135,7 +135,7 @@ public final class Latencies {
     /**
      * The nodes in the order in which a request asks them: this one, then those in reach, the
      * quickest first. Whoever owes an answer for longer than usual is as slow as that, and one that
-     * is being refilled as slow as a peer in reach can be.
+     * is behind as slow as a peer in reach can be.
      */
     List<NodeId> inOrderOfAsking(
             List<NodeId> nodes, NodeId self, Predicate<NodeId> isReachable, long now) {
@@ -158,7 +158,7 @@ public final class Latencies {
         if (seen == null) {
             return FIRST_GUESS_NANOS;
         }
-        if (seen.wasUnverified && now - seen.unverifiedNanos < UNVERIFIED_NANOS) {
+        if (seen.wasBehind && now - seen.behindNanos < BEHIND_NANOS) {
             return MOST_SILENCE_NANOS;
         }
         long silent = seen.silentNanos(now);

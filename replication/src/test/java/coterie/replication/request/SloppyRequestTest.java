@@ -13,6 +13,7 @@ import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.WriteOutcome;
+import coterie.replication.hint.HintDelivery;
 import coterie.replication.message.Reply;
 import coterie.replication.message.Reply.Reason;
 import coterie.replication.message.Request;
@@ -24,8 +25,12 @@ import coterie.ring.PreferenceList;
 import coterie.ring.RingChange;
 import coterie.ring.Target;
 import coterie.ring.Verdict;
+import coterie.storage.CoordinatedWrite;
 import coterie.storage.OwedChange;
 import coterie.storage.SharedRecord;
+import coterie.storage.SiblingLimits;
+import coterie.storage.Slot;
+import coterie.storage.Update;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
 import coterie.storage.version.Siblings;
@@ -195,6 +200,27 @@ class SloppyRequestTest {
         shard.take(node, new Reply.HeldReply(id, shard.context().epoch(), nothing, verified));
         stage.pass(2);
         return node;
+    }
+
+    @Test
+    void aReplicaThatTakesHintsIsAskedLastForAWhile() {
+        NodeId quickest = readsFromTwo(true);
+        for (int i = 0; i < 20; i++) {
+            assertThat(readsFromTwo(true)).isEqualTo(quickest);
+        }
+        Content value = new Content("a/b", new byte[1]);
+        Update missed = new CoordinatedWrite(null, value, 0, 3, new SiblingLimits(1, 100));
+        shard.context().engine().update(new Slot.Hint(quickest, key), missed, _ -> {});
+        stage.pass(50);
+        new HintDelivery(shard.context()).start();
+        stage.pass(1);
+        long id = stage.saidTo(quickest, Request.Deliver.class).getFirst().id();
+
+        shard.take(quickest, new Reply.Delivered(id, shard.context().epoch(), 0));
+
+        assertThat(readsFromTwo(true)).isNotEqualTo(quickest);
+        stage.pass(1_000);
+        assertThat(readsFromTwo(true)).isEqualTo(quickest);
     }
 
     @Test
