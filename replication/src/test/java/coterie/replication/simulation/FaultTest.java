@@ -21,20 +21,49 @@ class FaultTest {
     /** One of so many seeds must show the mistake; most mistakes show within ten. */
     private static final int SEEDS = 100;
 
-    /**
-     * A mistake, and the rule that it must be seen to break.
-     *
-     * @param absences whether nodes are away all the time: elsewhere it takes much bad luck
-     */
-    record Pair(Fault fault, Rule rule, boolean absences) {
+    /** What goes on in a run. Some mistakes take much bad luck in an ordinary one. */
+    enum Plot {
+        ORDINARY,
+        /** Nodes are away all the time. */
+        ABSENCES,
+        /** Writes miss a replica, and the next disk is lost as soon as the last is refilled. */
+        LOST_DISKS
+    }
+
+    /** A mistake, and the rule that it must be seen to break. */
+    record Pair(Fault fault, Rule rule, Plot plot) {
 
         Pair(Fault fault, Rule rule) {
-            this(fault, rule, false);
+            this(fault, rule, Plot.ORDINARY);
         }
 
         Scenario scenario(long seed, Fault mistake) {
-            return absences ? Scenario.ofAbsences(seed, mistake) : Scenario.of(seed, 0, 0, mistake);
+            return switch (plot) {
+                case ORDINARY -> Scenario.of(seed, 0, 0, mistake);
+                case ABSENCES -> Scenario.ofAbsences(seed, mistake);
+                case LOST_DISKS -> withLostDisks(Scenario.of(seed, 3, 1, mistake));
+            };
         }
+    }
+
+    private static Scenario withLostDisks(Scenario usual) {
+        long millis = Scenario.MILLIS;
+        return new Scenario(
+                usual.seed(),
+                usual.ring(),
+                usual.shards(),
+                usual.keys(),
+                6,
+                300,
+                10 * millis,
+                4_096,
+                100,
+                new Scenario.Weather(millis / 2, 0.1, 0, 0, 0),
+                new Scenario.Troubles(200 * millis, 0, 100 * millis, 0, 30 * millis),
+                Pace.VARIED,
+                Scenario.Upkeep.WITHOUT_HINTS,
+                Turnover.NONE,
+                usual.fault());
     }
 
     static Stream<Pair> pairs() {
@@ -59,13 +88,13 @@ class FaultTest {
                 new Pair(Fault.DELAYS_TIMERS, Rule.ANSWERED_ONCE),
                 new Pair(Fault.HIDES_KEYS, Rule.LISTING_IS_TRUE),
                 new Pair(Fault.DROPS_HINTS, Rule.HINTS_END_WELL),
-                new Pair(Fault.DROPS_HINTS, Rule.NO_WRITE_LOST, true),
-                new Pair(Fault.UNCOUNTS_HINTS, Rule.NO_WRITE_LOST, true),
-                new Pair(Fault.REMOVES_CHANGED_HINTS, Rule.HINTS_END_WELL, true),
+                new Pair(Fault.DROPS_HINTS, Rule.NO_WRITE_LOST, Plot.ABSENCES),
+                new Pair(Fault.UNCOUNTS_HINTS, Rule.NO_WRITE_LOST, Plot.ABSENCES),
+                new Pair(Fault.REMOVES_CHANGED_HINTS, Rule.HINTS_END_WELL, Plot.ABSENCES),
                 new Pair(Fault.FORGETS_OWED, Rule.HINTS_END_WELL),
                 new Pair(Fault.COLLECTS_ON_TIME_ALONE, Rule.NOTHING_COMES_BACK),
                 new Pair(Fault.SHORTENS_ON_TIME_ALONE, Rule.NOTHING_COMES_BACK),
-                new Pair(Fault.ANSWERS_UNVERIFIED, Rule.NO_STALE_READ, true),
+                new Pair(Fault.ANSWERS_UNVERIFIED, Rule.NO_STALE_READ, Plot.LOST_DISKS),
                 new Pair(Fault.TRUSTS_STALE_TREES, Rule.REPLICAS_CONVERGE),
                 new Pair(Fault.SETTLES_UNPAID, Rule.OWED_IS_PAID),
                 new Pair(Fault.CLAIMS_COMPARISONS, Rule.OWED_IS_PAID),
