@@ -56,7 +56,7 @@ class RingDutiesTest {
         return rehearsal;
     }
 
-    private static long ticksIn(Rehearsal rehearsal, NodeId node, long nanos) {
+    private static int ticksIn(Rehearsal rehearsal, NodeId node, long nanos) {
         int before = rehearsal.life(node).looks;
         rehearsal.run(nanos);
         return (rehearsal.life(node).looks - before) / membership(rehearsal, node).states().size();
@@ -66,15 +66,15 @@ class RingDutiesTest {
     void theyTickSeldomAtRestAndOftenWhileAMemberIsAway() {
         Rehearsal rehearsal = settled(13, 5);
         NodeId follower = anotherThan(leader(rehearsal));
-        assertThat(ticksIn(rehearsal, follower, 10 * SECOND)).as("at rest").isBetween(19L, 21L);
+        assertThat(ticksIn(rehearsal, follower, 10 * SECOND)).as("at rest").isBetween(19, 21);
 
         rehearsal.crash(N5);
         rehearsal.life(follower).duties.reachChanged();
-        assertThat(ticksIn(rehearsal, follower, SECOND)).as("at once").isBetween(9L, 11L);
+        assertThat(ticksIn(rehearsal, follower, SECOND)).as("at once").isBetween(9, 11);
 
         rehearsal.start(N5);
         rehearsal.run(5 * SECOND);
-        assertThat(ticksIn(rehearsal, follower, 10 * SECOND)).as("again").isBetween(19L, 21L);
+        assertThat(ticksIn(rehearsal, follower, 10 * SECOND)).as("again").isBetween(19, 21);
     }
 
     @Test
