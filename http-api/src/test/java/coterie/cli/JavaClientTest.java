@@ -146,6 +146,8 @@ class JavaClientTest {
                 new ProcessBuilder(
                                 ProcessHandle.current().info().command().orElseThrow(),
                                 "-XX:TieredStopAtLevel=1",
+                                "-Xlog:disable",
+                                "-Xlog:all=error:stderr",
                                 "-cp",
                                 System.getProperty("java.class.path"),
                                 source.toString())

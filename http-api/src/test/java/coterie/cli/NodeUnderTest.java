@@ -60,6 +60,8 @@ final class NodeUnderTest implements AutoCloseable {
                                 "-Xmx256m",
                                 "-XX:+UseSerialGC",
                                 "-XX:TieredStopAtLevel=1",
+                                "-Xlog:disable",
+                                "-Xlog:all=error:stderr",
                                 "-cp",
                                 System.getProperty("java.class.path")));
         command.addAll(javaOptions);

@@ -21,6 +21,8 @@ public final class QuickLauncher {
                         "-Xmx256m",
                         "-XX:+UseSerialGC",
                         "-XX:TieredStopAtLevel=1",
+                        "-Xlog:disable",
+                        "-Xlog:all=error:stderr",
                         "-cp",
                         System.getProperty("java.class.path"),
                         "coterie.cli.Main"));

@@ -31,6 +31,8 @@ final class ChildProcess implements AutoCloseable {
                         List.of(
                                 System.getProperty("java.home") + "/bin/java",
                                 "-XX:TieredStopAtLevel=1",
+                                "-Xlog:disable",
+                                "-Xlog:all=error:stderr",
                                 "-XX:+UseSerialGC",
                                 "-Xshare:auto",
                                 "-Xmx256m",
