@@ -5,7 +5,9 @@ import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.table.Table;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.Objects;
+import java.util.concurrent.locks.StampedLock;
 
 /** A record in an overlay. */
 sealed interface Image {
@@ -35,32 +37,54 @@ sealed interface Image {
     /**
      * One that waits for LMDB, as the bytes that will stand there: it is read like one of LMDB. The
      * key's next record takes the same room if it fits, so that a key which is written again and
-     * again does not fill the overlay. The lock keeps a reader from seeing half of each.
+     * again does not fill the overlay. The pack's lock keeps a reader from seeing half of each.
      */
     final class Packed implements Image {
+        private final StampedLock lock;
         private final byte[] chunk;
         private final int at;
         private final int roomBytes;
         private int length;
 
         /** Room in which nothing stands yet. */
-        Packed(byte[] chunk, int at, int roomBytes) {
+        Packed(StampedLock lock, byte[] chunk, int at, int roomBytes) {
+            this.lock = lock;
             this.chunk = chunk;
             this.at = at;
             this.roomBytes = roomBytes;
         }
 
         /** Takes a copy of these bytes, which must fit, in the place of its own. */
-        synchronized void take(byte[] bytes, int from, int newLength) {
+        void take(byte[] bytes, int from, int newLength) {
             Objects.checkFromIndexSize(0, newLength, roomBytes);
-            System.arraycopy(bytes, from, chunk, at, newLength);
-            length = newLength;
+            long stamp = lock.writeLock();
+            try {
+                System.arraycopy(bytes, from, chunk, at, newLength);
+                length = newLength;
+            } finally {
+                lock.unlockWrite(stamp);
+            }
+        }
+
+        /** The lock is taken only where the writer came in between, so that it seldom waits. */
+        private byte[] copy() {
+            long stamp = lock.tryOptimisticRead();
+            byte[] copy = Arrays.copyOfRange(chunk, at, at + length);
+            if (lock.validate(stamp)) {
+                return copy;
+            }
+            stamp = lock.readLock();
+            try {
+                return Arrays.copyOfRange(chunk, at, at + length);
+            } finally {
+                lock.unlockRead(stamp);
+            }
         }
 
         @Override
-        public synchronized StoredRecord record() {
+        public StoredRecord record() {
             try {
-                return RecordCodec.decode(ByteBuffer.wrap(chunk, at, length));
+                return RecordCodec.decode(ByteBuffer.wrap(copy()));
             } catch (MalformedException impossible) {
                 throw new IllegalStateException(impossible);
             }
@@ -71,8 +95,8 @@ sealed interface Image {
             return roomBytes;
         }
 
-        /** Puts its bytes into the table of records. */
-        synchronized void store(SortedTables.Transaction transaction, byte[] recordKey) {
+        /** Puts its bytes into the table of records. Only once its overlay is frozen. */
+        void store(SortedTables.Transaction transaction, byte[] recordKey) {
             transaction.put(Table.RECORDS, recordKey, chunk, at, length);
         }
     }

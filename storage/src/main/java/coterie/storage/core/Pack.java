@@ -1,6 +1,7 @@
 package coterie.storage.core;
 
 import coterie.storage.core.Image.Packed;
+import java.util.concurrent.locks.StampedLock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +28,7 @@ final class Pack {
      */
     private static final int PART = 4;
 
+    private final StampedLock lock = new StampedLock();
     private byte[] chunk = {};
     private int used;
     private long allBytes;
@@ -49,13 +51,13 @@ final class Pack {
         int nextBytes = Math.clamp(allBytes / PART, FIRST_CHUNK_BYTES, MAX_CHUNK_BYTES);
         allBytes += length;
         if (length > nextBytes / PART) {
-            return new Packed(new byte[length], 0, length);
+            return new Packed(lock, new byte[length], 0, length);
         }
         if (length > chunk.length - used) {
             chunk = new byte[nextBytes];
             used = 0;
         }
-        Packed packed = new Packed(chunk, used, length);
+        Packed packed = new Packed(lock, chunk, used, length);
         used += length;
         return packed;
     }
