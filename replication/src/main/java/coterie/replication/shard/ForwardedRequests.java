@@ -2,11 +2,7 @@ package coterie.replication.shard;
 
 import coterie.replication.message.Reply;
 import coterie.ring.NodeId;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The writes that other nodes forwarded to this shard within the last minute, so that a duplicate
@@ -22,22 +18,11 @@ public final class ForwardedRequests {
 
     private final Environment environment;
     private final EventListener events;
-    private final Map<Origin, Entry> entries = new LinkedHashMap<>();
+    private final RecentReplies recent = new RecentReplies();
 
     public ForwardedRequests(Environment environment, EventListener events) {
         this.environment = environment;
         this.events = events;
-    }
-
-    private record Origin(NodeId from, long id) {}
-
-    private static final class Entry {
-        private final long sinceNanos;
-        private @Nullable Reply reply;
-
-        Entry(long sinceNanos) {
-            this.sinceNanos = sinceNanos;
-        }
     }
 
     /**
@@ -47,41 +32,38 @@ public final class ForwardedRequests {
      */
     public void once(
             NodeId from, long id, Consumer<Consumer<Reply>> write, Consumer<Reply> answer) {
-        forgetOld();
-        Origin origin = new Origin(from, id);
-        Entry seen = entries.get(origin);
-        if (seen == null) {
-            Entry entry = new Entry(environment.nanos());
-            entries.put(origin, entry);
+        long now = environment.nanos();
+        forgetOld(now);
+        long seen = recent.find(from, id);
+        if (seen == RecentReplies.NONE) {
+            long added = recent.add(from, id, now);
             write.accept(reply -> {
-                entry.reply = reply;
+                recent.answered(added, reply);
                 answer.accept(reply);
             });
-        } else if (seen.reply == null) {
+            return;
+        }
+        Reply first = recent.reply(seen);
+        if (first == null) {
             events.happened(Event.FORWARD_JOINED);
         } else {
             events.happened(Event.FORWARD_ANSWERED_AGAIN);
-            answer.accept(seen.reply);
+            answer.accept(first);
         }
     }
 
     /** Whether the write has been seen, and is remembered. */
     public boolean remembers(NodeId from, long id) {
-        return entries.containsKey(new Origin(from, id));
+        return recent.find(from, id) != RecentReplies.NONE;
     }
 
-    private void forgetOld() {
-        long now = environment.nanos();
-        Iterator<Entry> oldestFirst = entries.values().iterator();
-        while (oldestFirst.hasNext()) {
-            boolean old = now - oldestFirst.next().sinceNanos >= REMEMBERED_NANOS;
-            if (!old && entries.size() < MAX_REMEMBERED) {
-                return;
-            }
-            if (!old) {
-                events.happened(Event.FORWARD_FORGOTTEN);
-            }
-            oldestFirst.remove();
+    private void forgetOld(long now) {
+        while (recent.size() > 0 && now - recent.oldestNanos() >= REMEMBERED_NANOS) {
+            recent.forgetOldest();
+        }
+        if (recent.size() == MAX_REMEMBERED) {
+            events.happened(Event.FORWARD_FORGOTTEN);
+            recent.forgetOldest();
         }
     }
 }

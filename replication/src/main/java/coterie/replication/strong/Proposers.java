@@ -41,6 +41,7 @@ final class Proposers implements KeyProposer.Owner {
     private final Map<Key, KeyProposer> busy = new HashMap<>();
     private final Set<Key> waiting = new HashSet<>();
     private final Map<Key, Trace> traces = new HashMap<>();
+    private final Output encoded = new Output();
     private volatile int waitingKeys;
 
     /** What spares a key's next round its first phase, as bytes because they take half the room. */
@@ -105,11 +106,11 @@ final class Proposers implements KeyProposer.Owner {
         return traces.get(key);
     }
 
+    /** The cached ballot is used once: the key is busy until {@link #idle} replaces the entry. */
     private KeyProposer resumed(Key key) {
         KeyProposer proposer = new KeyProposer(shard, replica, ballots, key, this);
         byte[] chosen = suspended.getIfPresent(key);
         if (chosen != null) {
-            suspended.invalidate(key); // its ballot may be used once
             try {
                 Input in = new Input(chosen);
                 proposer.resume(
@@ -126,11 +127,23 @@ final class Proposers implements KeyProposer.Owner {
     public void idle(Key key, Proposer.@Nullable Chosen chosen) {
         busy.remove(key);
         waits(key, false);
-        if (chosen != null) {
-            Output out = new Output(KeyCell.OVERHEAD_BYTES);
-            RegisterCodec.encode(out, chosen.next());
-            RegisterCodec.encode(out, chosen.state());
-            suspended.put(key, out.toBytes());
+        if (chosen == null) {
+            suspended.invalidate(key);
+        } else {
+            suspend(key, chosen);
+        }
+    }
+
+    /** Writes over the key's entry if it can, since a new one is more work for the collector. */
+    private void suspend(Key key, Proposer.Chosen chosen) {
+        encoded.clear();
+        RegisterCodec.encode(encoded, chosen.next());
+        RegisterCodec.encode(encoded, chosen.state());
+        byte[] before = suspended.policy().getIfPresentQuietly(key);
+        if (before != null && before.length == encoded.size()) {
+            System.arraycopy(encoded.array(), 0, before, 0, before.length);
+        } else {
+            suspended.put(key, encoded.toBytes());
         }
     }
 

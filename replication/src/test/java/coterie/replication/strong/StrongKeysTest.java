@@ -14,6 +14,7 @@ import coterie.replication.api.StrongOutcome.Found;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.StrongRequest.Change;
 import coterie.replication.message.RegisterRequest;
+import coterie.replication.register.Ballot;
 import coterie.replication.register.Condition;
 import coterie.replication.register.Fence;
 import coterie.replication.register.Question;
@@ -221,6 +222,30 @@ class StrongKeysTest {
                 .extracting(RegisterRequest.Ask::question)
                 .hasSize(2 + 2 + 2 + 1)
                 .endsWith(Question.Read.OUTLINE);
+    }
+
+    @Test
+    void aCachedBallotIsUsedOnceAlsoWhereItsRoundComesToNothing() {
+        List<String> primaries = StrongTroupe.primaries(troupe, "k");
+        String proposer = primaries.getFirst();
+        StrongTroupe.change(troupe, proposer, "k", "first");
+        Ballot cached = accepts(proposer).getLast().next();
+        // Only the proposer's own replica votes in the cached ballot, so it is in no message.
+        primaries.subList(1, 3).forEach(troupe::crash);
+        assertThat(done(proposer, StrongTroupe.write("lost", null))).isInstanceOf(Failure.class);
+        primaries.subList(1, 3).forEach(node -> StrongTroupe.start(troupe, node));
+
+        StrongTroupe.change(troupe, proposer, "k", "last");
+
+        assertThat(accepts(proposer)).extracting(Question.Accept::ballot).doesNotContain(cached);
+    }
+
+    private List<Question.Accept> accepts(String proposer) {
+        return troupe.said(proposer, RegisterRequest.Ask.class).stream()
+                .map(RegisterRequest.Ask::question)
+                .filter(Question.Accept.class::isInstance)
+                .map(Question.Accept.class::cast)
+                .toList();
     }
 
     @Test

@@ -131,7 +131,6 @@ final class Overlay {
     private final Pack pack = new Pack();
     private volatile int surplus;
     private long bytes;
-    private long overwrittenBytes;
 
     /** The record under a key, or null if LMDB has the last word. */
     @Nullable Held get(byte[] recordKey) {
@@ -168,7 +167,7 @@ final class Overlay {
             list(entry, place);
             place.replace(after);
             surplus(after.surplus() - before.surplus());
-            boolean packed = before.image() instanceof Image.Packed;
+            boolean packed = before.image() instanceof Packed;
             bytes += entry.sizeBytes() - (packed ? 0 : before.sizeBytes());
         }
     }
@@ -194,7 +193,7 @@ final class Overlay {
     }
 
     /**
-     * Lays all of a later overlay over what is in this one, its records packed.
+     * Lays all of a later overlay over what is in this one, its records and rows packed.
      *
      * @param images the records' bytes, in the order of {@link #entries}
      */
@@ -207,16 +206,14 @@ final class Overlay {
             Image before = place == null ? null : place.row().image();
             Image image =
                     entry.image() == null ? null : pack.keep(before, images.bytes(), start, length);
-            if (image != null && image.equals(before)) {
-                overwrittenBytes += length;
-            } else {
+            if (image == null || !image.equals(before)) {
                 Before known = entry.before().known();
                 put(new Entry(null, entry.recordKey(), entry.listingKey(), image, known), place);
             }
         }
         Changes rows = later.changes();
         if (rows != null) {
-            changing().cover(rows);
+            changing().cover(rows, pack);
         }
     }
 
@@ -271,9 +268,9 @@ final class Overlay {
             addRows(rows, side, Table.CELLS, _ -> true);
             addRows(rows, side, Table.CELL_LISTING, _ -> true);
             addRows(rows, side, Table.OWED, _ -> true);
-            addRows(rows, side, Table.HINT_ORDER, row -> row.value() != null);
+            addRows(rows, side, Table.HINT_ORDER, row -> !row.isRemoved());
             addRows(rows, side, Table.HINTS, _ -> true);
-            addRows(rows, side, Table.HINT_ORDER, row -> row.value() == null);
+            addRows(rows, side, Table.HINT_ORDER, Changes.Row::isRemoved);
         }
         return rows;
     }
@@ -281,10 +278,18 @@ final class Overlay {
     private static void addRows(
             List<Row> rows, Changes side, Table table, Predicate<Changes.Row> chosen) {
         for (Place<Changes.Row> place : side.rows(table).sorted()) {
-            byte[] value = place.row().value();
             if (chosen.test(place.row())) {
-                rows.add(new Row(into -> Tables.put(into, table, place.key(), value), 0));
+                rows.add(new Row(into -> store(into, table, place.key(), place.row()), 0));
             }
+        }
+    }
+
+    private static void store(
+            SortedTables.Transaction transaction, Table table, byte[] key, Changes.Row row) {
+        if (row instanceof Packed packed) {
+            packed.store(transaction, table, key);
+        } else {
+            Tables.put(transaction, table, key, row.value());
         }
     }
 
@@ -293,7 +298,7 @@ final class Overlay {
         Changes.Row listed =
                 changes == null ? null : changes.get(Table.TOMBSTONES, entry.recordKey());
         if (listed != null) {
-            Tables.put(transaction, Table.TOMBSTONES, entry.recordKey(), listed.value());
+            store(transaction, Table.TOMBSTONES, entry.recordKey(), listed);
         }
         byte[] listingKey = entry.listingKey();
         Image image = entry.image();
@@ -302,7 +307,7 @@ final class Overlay {
         }
         switch (image) {
             case null -> transaction.remove(Table.RECORDS, entry.recordKey());
-            case Image.Packed packed -> packed.store(transaction, entry.recordKey());
+            case Packed packed -> packed.store(transaction, Table.RECORDS, entry.recordKey());
             case Image.Fresh(StoredRecord record) -> {
                 Output encoded = new Output();
                 RecordCodec.encode(encoded, record);
@@ -326,8 +331,8 @@ final class Overlay {
         return bytes + (side == null ? 0 : side.bytes());
     }
 
-    /** The same with the records that were written over, which the log still holds. */
+    /** The same with all that was written over, which the log still holds. */
     long writtenBytes() {
-        return bytes() + overwrittenBytes;
+        return bytes() + pack.overwrittenBytes();
     }
 }

@@ -1,15 +1,15 @@
 package coterie.storage.core;
 
-import coterie.storage.core.Image.Packed;
+import coterie.storage.table.Changes;
 import java.util.concurrent.locks.StampedLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the bytes of many records in few large arrays. What waits seconds for LMDB is too old for a
- * collector's young generation and too young for its old one; an array that is large enough is not
- * copied from one to the other, and has nothing in it that must be looked through.
+ * Keeps the bytes of many records and rows in few large arrays. What waits seconds for LMDB is too
+ * old for a collector's young generation and too young for its old one; an array that is large
+ * enough is not copied from one to the other, and has nothing in it that must be looked through.
  */
-final class Pack {
+final class Pack implements Changes.Keeper {
 
     private static final int FIRST_CHUNK_BYTES = 64 << 10;
 
@@ -32,6 +32,7 @@ final class Pack {
     private byte[] chunk = {};
     private int used;
     private long allBytes;
+    private long overwrittenBytes;
 
     /**
      * Keeps a copy of a record's bytes.
@@ -39,12 +40,24 @@ final class Pack {
      * @param before the key's record until now, whose room is used if they fit
      */
     Packed keep(@Nullable Image before, byte[] bytes, int from, int length) {
-        Packed packed =
-                before instanceof Packed held && held.sizeBytes() >= length
-                        ? held
-                        : room(length + SPARE_BYTES);
+        if (before instanceof Packed held && held.sizeBytes() >= length) {
+            held.take(bytes, from, length);
+            overwrittenBytes += length;
+            return held;
+        }
+        Packed packed = room(length + SPARE_BYTES);
         packed.take(bytes, from, length);
         return packed;
+    }
+
+    @Override
+    public Packed keep(Changes.@Nullable Row before, byte[] value) {
+        return keep(before instanceof Packed held ? held : null, value, 0, value.length);
+    }
+
+    /** How many bytes have taken the room of others. */
+    long overwrittenBytes() {
+        return overwrittenBytes;
     }
 
     private Packed room(int length) {

@@ -16,13 +16,40 @@ import org.jspecify.annotations.Nullable;
 /** Rows that are changed and not yet committed. They lie over what is committed. */
 public final class Changes {
 
-    /**
-     * A row as it will be.
-     *
-     * @param value null where it is removed
-     */
+    /** A row as it will be. */
+    public interface Row {
+
+        /** Its bytes, which nobody may change, or null where it is removed. */
+        byte @Nullable [] value();
+
+        boolean isRemoved();
+
+        /** The room that its value takes. */
+        long sizeBytes();
+    }
+
+    /** One that has an array to itself. */
     @SuppressWarnings("ArrayRecordComponent") // compared by nobody
-    public record Row(byte @Nullable [] value) {}
+    private record Loose(byte @Nullable [] value) implements Row {
+
+        @Override
+        public boolean isRemoved() {
+            return value == null;
+        }
+
+        @Override
+        public long sizeBytes() {
+            return value == null ? 0 : value.length;
+        }
+    }
+
+    /** Finds room for rows that stay for long, and gives none of it back. */
+    @FunctionalInterface
+    public interface Keeper {
+
+        /** Returns a row with this value: the one before, where it has taken that one's room. */
+        Row keep(@Nullable Row before, byte[] value);
+    }
 
     /** By how much the hints of a target grow. */
     record Growth(long hints, long bytes, boolean removed) {
@@ -61,33 +88,42 @@ public final class Changes {
     }
 
     void put(Table table, byte[] key, byte[] value) {
-        put(table, key, new Row(value));
+        put(rows(table), key, new Loose(value));
     }
 
     void remove(Table table, byte[] key) {
-        put(table, key, new Row(null));
+        put(rows(table), key, new Loose(null));
     }
 
-    private void put(Table table, byte[] key, Row row) {
-        RowMap.Place<Row> place = rows(table).place(key);
+    private void put(RowMap<Row> map, byte[] key, Row row) {
+        RowMap.Place<Row> place = map.place(key);
+        bytes -= place == null ? 0 : place.row().sizeBytes();
+        put(map, key, place, row);
+    }
+
+    private void put(RowMap<Row> map, byte[] key, RowMap.@Nullable Place<Row> place, Row row) {
+        bytes += row.sizeBytes();
         if (place == null) {
-            rows(table).add(new RowMap.Place<>(key, row));
-            bytes += OVERHEAD_BYTES + key.length + sizeOf(row);
+            map.add(new RowMap.Place<>(key, row));
+            bytes += OVERHEAD_BYTES + key.length;
         } else {
-            bytes += sizeOf(row) - sizeOf(place.row());
             place.replace(row);
         }
     }
 
-    private static long sizeOf(Row row) {
-        byte[] value = row.value();
-        return value == null ? 0 : value.length;
+    /** Lays the rows of later changes over these. */
+    public void cover(Changes later, Keeper keeper) {
+        later.rows.forEach((table, map) -> map.forEach(place -> cover(rows(table), place, keeper)));
     }
 
-    /** Lays the rows of later changes over these. */
-    public void cover(Changes later) {
-        later.rows.forEach(
-                (table, map) -> map.forEach(place -> put(table, place.key(), place.row())));
+    private void cover(RowMap<Row> map, RowMap.Place<Row> later, Keeper keeper) {
+        RowMap.Place<Row> place = map.place(later.key());
+        Row before = place == null ? null : place.row();
+        byte[] value = later.row().value();
+        Row kept = value == null || value.length == 0 ? later.row() : keeper.keep(before, value);
+        if (!kept.equals(before)) {
+            put(map, later.key(), place, kept);
+        }
     }
 
     void grow(NodeId target, long hints, long weightBytes) {

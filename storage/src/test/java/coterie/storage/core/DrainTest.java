@@ -6,6 +6,7 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
+import coterie.storage.CellProbe;
 import coterie.storage.CoordinatedWrite;
 import coterie.storage.Delivered;
 import coterie.storage.EngineHarness;
@@ -124,6 +125,38 @@ class DrainTest {
         shard.engine().read(EngineProbe.key("k0"), read::add);
         shard.runUntil(() -> !read.isEmpty());
         assertThat(read.getFirst().siblings().values()).hasSize(2);
+    }
+
+    private void putCell(Key key, String content) {
+        CellProbe probe = new CellProbe(shard);
+        probe.answer(probe.send(EngineHarness.PARTITIONER.of(key), CellProbe.put(key, content)));
+    }
+
+    @Test
+    void aCellThatIsWrittenAgainCountsOnceInMemoryAndEachTimeForTheLog() {
+        Key key = EngineProbe.key("k");
+        Layers layers = ((Engine) shard.engine()).layers();
+        putCell(key, "a".repeat(1_000));
+        long once = layers.activeBytes();
+
+        putCell(key, "b".repeat(1_010));
+        putCell(key, "c".repeat(990));
+
+        assertThat(layers.activeBytes()).isEqualTo(once);
+        assertThat(layers.activeWrittenBytes()).isGreaterThanOrEqualTo(once + 2_000);
+        shard.restart();
+        assertThat(new CellProbe(shard).read(key)).endsWith("c".repeat(990));
+    }
+
+    @Test
+    void theRoomThatACellHasOutgrownGoesOnCounting() {
+        Key key = EngineProbe.key("k");
+        Layers layers = ((Engine) shard.engine()).layers();
+
+        putCell(key, "a".repeat(1_000));
+        putCell(key, "b".repeat(2_000));
+
+        assertThat(layers.activeBytes()).isGreaterThan(3_000);
     }
 
     /** Writes one key again and again, closes the shard, and tells what its log takes then. */

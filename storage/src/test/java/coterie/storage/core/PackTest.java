@@ -45,8 +45,8 @@ final class PackTest {
         private byte[] chunk = {};
         private byte[] value = {};
 
-        Stored(Image.Packed packed) {
-            packed.store(this, new byte[1]);
+        Stored(Packed packed) {
+            packed.store(this, Table.RECORDS, new byte[1]);
         }
 
         @Override
@@ -70,7 +70,7 @@ final class PackTest {
     void keepsACopyOfWhateverIsAddedOfWhateverLength() {
         Random random = new Random(1);
         List<byte[]> added = new ArrayList<>();
-        List<Image.Packed> kept = new ArrayList<>();
+        List<Packed> kept = new ArrayList<>();
         for (int length : new int[] {0, 1, 16_000, 17_000, MIB, 2 * MIB, 3 * MIB, 7, 70_000}) {
             byte[] bytes = new byte[length + 9];
             random.nextBytes(bytes);
@@ -99,7 +99,7 @@ final class PackTest {
         Set<byte[]> arrays = Collections.newSetFromMap(new IdentityHashMap<>());
         long allocated = 0;
         for (long held = 0; held < 32 * MIB; ) {
-            Image.Packed packed = pack.keep(null, new byte[length], 0, length);
+            Packed packed = pack.keep(null, new byte[length], 0, length);
             byte[] chunk = new Stored(packed).chunk;
             allocated += arrays.add(chunk) ? chunk.length : 0;
             held += packed.sizeBytes();
@@ -114,14 +114,14 @@ final class PackTest {
                 Gen.longs(),
                 seed -> {
                     Random random = new Random(seed);
-                    Map<Integer, Image.Packed> kept = new TreeMap<>();
+                    Map<Integer, Packed> kept = new TreeMap<>();
                     Map<Integer, byte[]> model = new TreeMap<>();
                     for (int step = 0; step < 300; step++) {
                         int key = random.nextInt(20);
                         byte[] bytes = new byte[random.nextInt(4 * Pack.SPARE_BYTES)];
                         random.nextBytes(bytes);
-                        Image.Packed before = kept.get(key);
-                        Image.Packed after = pack.keep(before, bytes, 0, bytes.length);
+                        Packed before = kept.get(key);
+                        Packed after = pack.keep(before, bytes, 0, bytes.length);
                         assertThat(after.equals(before))
                                 .isEqualTo(before != null && bytes.length <= before.sizeBytes());
                         kept.put(key, after);
@@ -141,7 +141,7 @@ final class PackTest {
         return new StoredRecord(siblings, 3, null, true);
     }
 
-    private Image.Packed keep(@Nullable Image before, StoredRecord record) {
+    private Packed keep(@Nullable Image before, StoredRecord record) {
         Output out = new Output();
         RecordCodec.encode(out, record);
         return pack.keep(before, out.array(), 0, out.size());
@@ -151,7 +151,7 @@ final class PackTest {
     void aReaderSeesOneRecordOrTheNextAndNoMixture()
             throws ExecutionException, InterruptedException {
         List<StoredRecord> records = List.of(record(4_000, (byte) 1), record(3_000, (byte) 2));
-        Image.Packed packed = keep(null, records.getFirst());
+        Packed packed = keep(null, records.getFirst());
         FutureTask<Boolean> writing =
                 new FutureTask<>(() ->
                         IntStream.range(0, REPLACEMENTS)
