@@ -169,6 +169,7 @@ final class Drain {
             host.log().log(
                     System.Logger.Level.ERROR, "a commit failed, and is tried once more", fault);
             room.releaseReserve();
+            log.shrink();
             submit(false);
             fault = outcome();
         }

@@ -113,6 +113,11 @@ final class GroupCommit {
         }
     }
 
+    /** See {@link CommitLog#shrink}. */
+    boolean shrinkLog() throws IOException {
+        return log.shrink();
+    }
+
     /** The side tables summed up, as far as they are synced. From any thread. */
     Ledger ledger() {
         return ledger;

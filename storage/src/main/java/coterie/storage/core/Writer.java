@@ -166,7 +166,9 @@ public final class Writer {
         if (!forWrites && layers.isOverTables() && drain.all(dots.state())) {
             forWrites = hasRoom(bytes);
         }
-
+        if (!forWrites && groups.shrinkLog()) {
+            forWrites = hasRoom(bytes);
+        }
         return new Applier.Leave(forWrites, forWrites || (deleted > 0 && room.forDeletes(deleted)));
     }
 

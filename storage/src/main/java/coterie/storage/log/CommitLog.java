@@ -182,11 +182,27 @@ public final class CommitLog implements AutoCloseable {
      */
     public void release(long upTo) throws IOException {
         needless = upTo;
+        dropSpareBeyond(spareBytes);
+    }
+
+    /**
+     * Gives a disk that has run full what was kept beyond the usual, and returns whether there was
+     * any. The usual stays, since deletes need a log, too.
+     *
+     * @throws IOException if a file cannot be deleted
+     */
+    public boolean shrink() throws IOException {
+        int before = segments.size();
+        dropSpareBeyond(USUAL_SPARE_BYTES);
+        return segments.size() < before;
+    }
+
+    private void dropSpareBeyond(long mostBytes) throws IOException {
         long spare = 0;
         for (Segment segment : List.copyOf(segments)) {
             if (!segment.equals(current) && isFree(segment)) {
                 spare += segment.bytes();
-                if (spare > spareBytes) {
+                if (spare > mostBytes) {
                     drop(segment);
                     spare -= segment.bytes();
                 }

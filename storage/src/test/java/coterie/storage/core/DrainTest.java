@@ -159,8 +159,7 @@ class DrainTest {
         assertThat(layers.activeBytes()).isGreaterThan(3_000);
     }
 
-    /** Writes one key again and again, closes the shard, and tells what its log takes then. */
-    private long logBytesAfterWriting(int times, int valueBytes) throws IOException {
+    private List<UpdateOutcome> writeHotKey(int times, int valueBytes) {
         Content value = new Content("a/b", new byte[valueBytes]);
         List<UpdateOutcome> outcomes = new ArrayList<>();
         while (outcomes.size() < times) {
@@ -169,8 +168,18 @@ class DrainTest {
             shard.engine().update(EngineProbe.key("hot"), write, outcomes::add);
             shard.runUntil(() -> outcomes.size() > before);
         }
-        assertThat(outcomes).hasOnlyElementsOfType(UpdateOutcome.Durable.class);
+        return outcomes;
+    }
+
+    /** Writes one key again and again, closes the shard, and tells what its log takes then. */
+    private long logBytesAfterWriting(int times, int valueBytes) throws IOException {
+        assertThat(writeHotKey(times, valueBytes))
+                .hasOnlyElementsOfType(UpdateOutcome.Durable.class);
         shard.shut();
+        return logBytes();
+    }
+
+    private long logBytes() throws IOException {
         return shard.disk().opened(StorageSettings.defaults(1)).log().open().stream()
                 .mapToLong(Segment::bytes)
                 .sum();
@@ -184,6 +193,22 @@ class DrainTest {
 
         assertThat(logBytesAfterWriting(90, 1_000_000))
                 .isBetween(3 * overlayBytes, Backlog.LOG_FACTOR * overlayBytes);
+    }
+
+    @Test
+    void aDiskThatFillsLaterGetsThatRoomBack() throws IOException {
+        EngineHarness.Bounds roomy = new EngineHarness.Bounds(64, 1L << 30, 0);
+        shard = new SimulatedHarness(roomy, Durability.SYNC, CommitLog.USUAL_SPARE_BYTES / 2, 1);
+        assertThat(logBytesAfterWriting(90, 1_000_000)).isGreaterThan(80 << 20);
+        shard.start();
+
+        shard.disk().fill(true);
+
+        assertThat(writeHotKey(1, 1_000_000))
+                .containsExactly(new UpdateOutcome.Rejected(UpdateOutcome.Cause.FULL));
+        shard.disk().mend();
+        shard.shut();
+        assertThat(logBytes()).isLessThan(70 << 20);
     }
 
     @Test
@@ -291,6 +316,32 @@ class DrainTest {
 
         assertThat(rowsOf(Table.HINT_ORDER)).isEqualTo(KEYS);
         assertThat(rowsOf(Table.HINTS)).isLessThanOrEqualTo(Drain.PIECE_ROWS);
+    }
+
+    @Test
+    void hintsAndCellsCountTowardsTheRowsOfABatch() {
+        putCell(EngineProbe.key("k"), "v");
+        Slot hint = new Slot.Hint(new NodeId("n2"), EngineProbe.key("k"));
+        shard.engine()
+                .update(hint, new KeepHint(new SharedRecord(HINTED, 3), true), _ -> durable++);
+        shard.runUntil(() -> durable == 1);
+
+        assertThat(((Engine) shard.engine()).layers().activeRows()).isEqualTo(2);
+    }
+
+    @Test
+    void noDamagedHintLeavesTheTablesBeforeAComparisonIsOwedForIt() {
+        keepHints();
+        shard.restart();
+        for (int i = 0; i < KEYS; i++) {
+            shard.damageHint(new NodeId("n2"), EngineProbe.key("k" + i));
+        }
+        updateHints(key -> new Delivered(new Expected(key, VersionDigest.of(key, HINTED, 3))));
+
+        shard.runUntil(() -> rowsOf(Table.HINTS) < KEYS);
+
+        assertThat(rowsOf(Table.HINTS)).isPositive();
+        assertThat(rowsOf(Table.OWED)).isPositive();
     }
 
     @Test
