@@ -32,6 +32,7 @@ final class BodyReader {
 
     private byte[] bytes = EMPTY;
     private int length;
+    private long announcedBytes;
     private boolean over;
     private @Nullable Future<?> slowTimer;
 
@@ -94,7 +95,7 @@ final class BodyReader {
     void start() {
         HttpServerRequest request = exchange.request();
         String announced = request.getHeader(HttpHeaders.CONTENT_LENGTH);
-        long announcedBytes = announced == null ? 0 : Long.parseLong(announced.strip());
+        announcedBytes = announced == null ? 0 : Long.parseLong(announced.strip());
         if (announcedBytes > limitBytes) {
             exchange.problem(tooLarge("the body of " + announcedBytes + " bytes", limitBytes));
             return;
@@ -152,8 +153,9 @@ final class BodyReader {
             giveUp(tooLarge("the body", limitBytes));
             return;
         }
-        if (total > bytes.length
-                && !grow(Math.max(total, Math.min(limitBytes, 2 * bytes.length)))) {
+        // A body that fills its memory exactly needs no last copy.
+        int mostBytes = total <= announcedBytes ? (int) announcedBytes : limitBytes;
+        if (total > bytes.length && !grow(Math.max(total, Math.min(mostBytes, 2 * bytes.length)))) {
             return;
         }
         chunk.getBytes(bytes, length);

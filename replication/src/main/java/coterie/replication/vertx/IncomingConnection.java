@@ -79,7 +79,7 @@ final class IncomingConnection {
             end();
             whenClosed.accept(this);
         });
-        socket.handler(this::received);
+        Sockets.receive(socket, this::received);
     }
 
     private void failed(Throwable failure) {

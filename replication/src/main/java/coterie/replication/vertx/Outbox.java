@@ -1,9 +1,9 @@
 package coterie.replication.vertx;
 
 import coterie.replication.message.Message;
-import coterie.replication.message.MessageCodec;
 import coterie.storage.codec.Output;
 import io.netty.buffer.ByteBuf;
+import io.netty.util.ReferenceCountUtil;
 import io.vertx.core.internal.net.NetSocketInternal;
 import org.jspecify.annotations.Nullable;
 
@@ -16,14 +16,14 @@ import org.jspecify.annotations.Nullable;
  * <p>A turn ends with a task that the first frame of the turn queued behind the turn's other tasks,
  * so that a batch of requests that came in one read is answered by one system call. No more than
  * {@link #WINDOW_BYTES} are with the socket at a time, and the rest waits here, because what the
- * socket holds is copied into memory outside the heap.
+ * socket holds is in memory outside the heap. A frame within that window is written there at once.
  */
 final class Outbox {
 
     /** The most bytes that are with the socket at a time. */
     static final int WINDOW_BYTES = 1 << 20;
 
-    /** What is kept of the memory for encoding and waiting once it is empty. */
+    /** What is kept of the memory for waiting once it is empty. */
     private static final int KEPT_BYTES = 256 << 10;
 
     private static final int FIRST_BYTES = 4 << 10;
@@ -34,7 +34,10 @@ final class Outbox {
     private final int ownFrameLimitBytes;
     private final int limitBytes;
     private final TransportCounters counters;
-    private Output encoded = new Output();
+
+    /** This turn's frames that count as with the socket already; all that wait come after them. */
+    private @Nullable ByteBuf ready;
+
     private byte[] waiting = new byte[FIRST_BYTES];
     private int start;
     private int end;
@@ -63,6 +66,8 @@ final class Outbox {
     /** Forgets the socket and all that waits. */
     void clear() {
         socket = null;
+        ReferenceCountUtil.release(ready);
+        ready = null;
         start = 0;
         end = 0;
         withSocketBytes = 0;
@@ -75,8 +80,7 @@ final class Outbox {
      * long.
      */
     boolean add(Message message) {
-        encoded.clear();
-        MessageCodec.encode(message, encoded);
+        Output encoded = loop.encode(message);
         int length = encoded.size();
         boolean fits =
                 length <= frameLimitBytes
@@ -90,9 +94,6 @@ final class Outbox {
             hasSpoken = true;
             counters.framesOut.increment();
             flushLater();
-        }
-        if (length > KEPT_BYTES) {
-            encoded = new Output();
         }
         return fits;
     }
@@ -108,12 +109,27 @@ final class Outbox {
 
     /** Hands the socket everything at once, as the last thing before it is closed. */
     void writeAll() {
-        if (socket != null) {
-            write(socket, end - start);
-        }
+        handOver(end - start);
     }
 
     private void append(byte[] frame, int length) {
+        int needed = FrameReader.HEADER_BYTES + length;
+        if (socket != null && start == end && needed <= WINDOW_BYTES - withSocketBytes) {
+            roomFor(socket, needed).writeInt(length).writeBytes(frame, 0, length);
+        } else {
+            hold(frame, length);
+        }
+    }
+
+    private ByteBuf roomFor(NetSocketInternal open, int bytes) {
+        if (ready == null) {
+            ready = open.channelHandlerContext().alloc().directBuffer(Math.max(bytes, FIRST_BYTES));
+        }
+        withSocketBytes += bytes;
+        return ready;
+    }
+
+    private void hold(byte[] frame, int length) {
         int needed = FrameReader.HEADER_BYTES + length;
         if (waiting.length - end < needed) {
             int held = end - start;
@@ -135,7 +151,7 @@ final class Outbox {
     }
 
     private void flushLater() {
-        if (!flushQueued && socket != null && end > start) {
+        if (!flushQueued && socket != null && (ready != null || end > start)) {
             flushQueued = true;
             loop.execute(this::flush);
         }
@@ -143,25 +159,33 @@ final class Outbox {
 
     private void flush() {
         flushQueued = false;
-        int room = WINDOW_BYTES - withSocketBytes;
-        if (socket != null && end > start && room > 0) {
-            write(socket, Math.min(room, end - start));
+        handOver(Math.min(WINDOW_BYTES - withSocketBytes, end - start));
+    }
+
+    /** Writes what is ready, and so many of the bytes that wait. */
+    private void handOver(int waitingBytes) {
+        NetSocketInternal open = socket;
+        if (open == null) {
+            return;
+        }
+        if (waitingBytes > 0) {
+            roomFor(open, waitingBytes).writeBytes(waiting, start, waitingBytes);
+            start += waitingBytes;
+            if (start == end) {
+                start = 0;
+                end = 0;
+                shrink();
+            }
+        }
+        ByteBuf bytes = ready;
+        if (bytes != null) {
+            ready = null;
+            write(open, bytes);
         }
     }
 
-    private void write(NetSocketInternal open, int length) {
-        if (length == 0) {
-            return;
-        }
-        ByteBuf bytes = open.channelHandlerContext().alloc().directBuffer(length);
-        bytes.writeBytes(waiting, start, length);
-        start += length;
-        if (start == end) {
-            start = 0;
-            end = 0;
-            shrink();
-        }
-        withSocketBytes += length;
+    private void write(NetSocketInternal open, ByteBuf bytes) {
+        int length = bytes.readableBytes();
         counters.writes.increment();
         counters.bytesOut.add(length);
         open.writeMessage(bytes)

@@ -2,9 +2,11 @@ package coterie.replication.vertx;
 
 import coterie.replication.agreed.HostPort;
 import coterie.replication.message.Message;
+import coterie.replication.message.MessageCodec;
 import coterie.replication.shard.Environment;
 import coterie.ring.NodeId;
 import coterie.storage.Mailbox;
+import coterie.storage.codec.Output;
 import io.netty.channel.EventLoop;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -30,6 +32,11 @@ import java.util.function.Function;
  */
 public final class ShardLoop {
 
+    /**
+     * The memory for encoding is kept up to this, so that large values do not grow it each time.
+     */
+    private static final int KEPT_BYTES = 4 << 20;
+
     private final int index;
     private final ContextInternal context;
     private final EventLoop loop;
@@ -37,6 +44,7 @@ public final class ShardLoop {
     private final Map<NodeId, OutgoingConnection> connections = new HashMap<>();
     private final VertxEnvironment environment;
     private final VertxMailbox mailbox = new VertxMailbox(this);
+    private Output encoded = new Output();
     private volatile boolean stopped;
 
     ShardLoop(Vertx vertx, int index, Peers peers, Consumer<Throwable> brokenInvariant) {
@@ -113,6 +121,17 @@ public final class ShardLoop {
         assert loop.inEventLoop() : "a shard sends on its own loop only";
         OutgoingConnection connection = connections.get(to);
         return connection != null && connection.send(message);
+    }
+
+    /** A message's bytes, good until the next call; on this loop only. */
+    Output encode(Message message) {
+        Output out = encoded;
+        out.clear();
+        MessageCodec.encode(message, out);
+        if (out.array().length > KEPT_BYTES) {
+            encoded = new Output();
+        }
+        return out;
     }
 
     /** Runs the task on this loop on a later turn; from any thread. */

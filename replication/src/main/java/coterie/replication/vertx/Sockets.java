@@ -1,12 +1,16 @@
 package coterie.replication.vertx;
 
 import coterie.replication.agreed.HostPort;
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelOption;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.internal.buffer.BufferInternal;
 import io.vertx.core.internal.net.NetSocketInternal;
 import io.vertx.core.net.SocketAddress;
 import java.net.InetSocketAddress;
+import java.util.function.Consumer;
 
 /** What Vert.x does not offer for its sockets. */
 public final class Sockets {
@@ -19,6 +23,21 @@ public final class Sockets {
                 ? SocketAddress.inetSocketAddress(place.port(), place.host())
                 : SocketAddress.inetSocketAddress(
                         new InetSocketAddress(place.host(), place.port()));
+    }
+
+    /**
+     * Hands over what the socket brings, good until the call returns. Vert.x's own handler would
+     * first copy it into the heap.
+     */
+    static void receive(NetSocketInternal socket, Consumer<Buffer> chunks) {
+        socket.messageHandler(message -> {
+            ByteBuf bytes = (ByteBuf) message;
+            try {
+                chunks.accept(BufferInternal.buffer(bytes.slice()));
+            } finally {
+                bytes.release();
+            }
+        });
     }
 
     /**

@@ -22,6 +22,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -184,6 +185,28 @@ class OutboxTest {
             assertThat(heard2.next().message()).isEqualTo(PING);
             assertThat(one.statistics().droppedSends()).isEqualTo(1);
             assertThat(two.statistics().malformedFrames()).isZero();
+        }
+    }
+
+    @Test
+    void framesArriveInTheirOrderWhetherTheyFitTheWindowOrWait() throws Exception {
+        try (Fixture fixture = new Fixture()) {
+            PeerSettings.Limits limits = PeerSettings.Limits.forValuesOf(1 << 20);
+            Recorder heard1 = new Recorder();
+            Recorder heard2 = new Recorder();
+            PeerTransport one =
+                    fixture.start(fixture.settings(Fixture.CLUSTER, N1, limits), heard1);
+            fixture.start(fixture.settings(Fixture.CLUSTER, N2, limits), heard2);
+            heard1.waitFor("connected n2");
+            ShardLoop shard = one.shards().getFirst();
+            List<Message> messages =
+                    new Random(1).ints(40, 0, 21).mapToObj(bits -> write(1 << bits)).toList();
+
+            shard.execute(() -> messages.forEach(next -> shard.environment().send(N2, next)));
+
+            for (Message message : messages) {
+                assertThat(heard2.next().message()).isEqualTo(message);
+            }
         }
     }
 

@@ -56,6 +56,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Engine implements StorageEngine {
 
+    /** The log keeps this part of an overlay's memory for its drafts. */
+    private static final int DRAFTS_IN_OVERLAY = 8;
+
     private final Host host;
     private final Partitioner partitioner;
     private final Disk disk;
@@ -124,6 +127,7 @@ public final class Engine implements StorageEngine {
         Tables tables = new Tables(disk.tables(), host.log());
         CommitLog log = CommitLog.open(disk.log());
         log.keepSpare(Backlog.LOG_FACTOR * settings.overlayBytes());
+        log.keepDraft(settings.overlayBytes() / DRAFTS_IN_OVERLAY);
         try {
             return new Engine(disk, tables, log, partitioner, settings, host);
         } catch (IOException | RuntimeException e) {

@@ -43,29 +43,42 @@ final class Packed implements Image, Changes.Row {
         }
     }
 
-    /** A copy. The lock is taken only where the writer came in between, so that it seldom waits. */
-    @Override
-    public byte[] value() {
+    /** Makes something of the bytes that shares nothing with them, and bears any bytes. */
+    @FunctionalInterface
+    private interface Reading<T> {
+        T of(byte[] chunk, int at, int length) throws MalformedException;
+    }
+
+    /** The lock is taken only where the writer came in between, so that it seldom waits. */
+    private <T> T read(Reading<T> reading) {
         long stamp = lock.tryOptimisticRead();
-        byte[] copy = Arrays.copyOfRange(chunk, at, at + length);
-        if (lock.validate(stamp)) {
-            return copy;
+        try {
+            T read = reading.of(chunk, at, length);
+            if (lock.validate(stamp)) {
+                return read;
+            }
+        } catch (MalformedException _) {
+            // It has met half of one record and half of the next.
         }
         stamp = lock.readLock();
         try {
-            return Arrays.copyOfRange(chunk, at, at + length);
+            return reading.of(chunk, at, length);
+        } catch (MalformedException impossible) {
+            throw new IllegalStateException(impossible);
         } finally {
             lock.unlockRead(stamp);
         }
     }
 
     @Override
+    public byte[] value() {
+        return read((bytes, from, count) -> Arrays.copyOfRange(bytes, from, from + count));
+    }
+
+    @Override
     public StoredRecord record() {
-        try {
-            return RecordCodec.decode(ByteBuffer.wrap(value()));
-        } catch (MalformedException impossible) {
-            throw new IllegalStateException(impossible);
-        }
+        return read(
+                (bytes, from, count) -> RecordCodec.decode(ByteBuffer.wrap(bytes, from, count)));
     }
 
     @Override

@@ -25,8 +25,8 @@ public final class CommitLog implements AutoCloseable {
     /** The most that segments without a needed entry take, unless more is to be kept. */
     public static final long USUAL_SPARE_BYTES = 64L << 20;
 
-    /** Beyond this, the memory in which an entry was drafted is given back. */
-    private static final int MAX_KEPT_BYTES = 1 << 20;
+    /** Beyond this, the memory of a draft is given back, unless more is to be kept. */
+    private static final long USUAL_DRAFT_BYTES = 1 << 20;
 
     private final Segments place;
     private final List<Segment> segments;
@@ -41,6 +41,7 @@ public final class CommitLog implements AutoCloseable {
     private int attempts;
     private long needless;
     private long spareBytes = USUAL_SPARE_BYTES;
+    private long draftBytes = USUAL_DRAFT_BYTES;
 
     private CommitLog(Segments place, List<Segment> segments) {
         this.place = place;
@@ -108,7 +109,7 @@ public final class CommitLog implements AutoCloseable {
 
     /** Where the bytes of the next entry are to be written: whatever was drafted before is gone. */
     public Output draft() {
-        if (draft.array().length > MAX_KEPT_BYTES) {
+        if (draft.array().length > draftBytes) {
             draft = new Output(1 << 16);
         }
         draft.clear();
@@ -173,6 +174,11 @@ public final class CommitLog implements AutoCloseable {
     /** So much is released at a time; it is kept, since each new segment is written twice. */
     public void keepSpare(long bytes) {
         spareBytes = Math.max(USUAL_SPARE_BYTES, bytes);
+    }
+
+    /** So much memory is kept from one draft for the next, which is likely to be as large. */
+    public void keepDraft(long bytes) {
+        draftBytes = Math.max(USUAL_DRAFT_BYTES, bytes);
     }
 
     /**

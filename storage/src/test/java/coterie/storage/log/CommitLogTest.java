@@ -276,6 +276,19 @@ final class CommitLogTest {
     }
 
     @Test
+    void theMemoryOfADraftIsKeptForTheNextUpToItsBound() throws IOException {
+        try (CommitLog log = open(RUN)) {
+            log.keepDraft(4 << 20);
+
+            log.draft().zeros(3 << 20);
+            assertThat(log.draft().array().length).isGreaterThan(3 << 20);
+
+            log.draft().zeros(5 << 20);
+            assertThat(log.draft().array().length).isLessThan(1 << 20);
+        }
+    }
+
+    @Test
     void noMoreIsKeptForLaterThanTheBound() throws IOException {
         try (CommitLog log = open(RUN)) {
             long last = 2 * CommitLog.USUAL_SPARE_BYTES / LogFolder.SEGMENT_BYTES + 2;
