@@ -183,6 +183,8 @@ final class Comparison {
     private Section disk() throws IOException, InterruptedException {
         List<String> ratios = new ArrayList<>();
         List<Row> rows = new ArrayList<>();
+        // The first long batch makes the commit log grow, and a new segment is written twice.
+        Row _ = sustained(coterie.with(strict(COTERIE, Mix.W, 2)), ground.scale().heat());
         for (KeyDistribution.Name keys :
                 List.of(KeyDistribution.Name.zipfian, KeyDistribution.Name.uniform)) {
             Variant usual = strict(keys + " keys", Mix.W, 2);
