@@ -136,6 +136,7 @@ final class OutgoingConnection {
     }
 
     private void end() {
+        outbox.clear();
         if (state == State.READY) {
             parts.counters().outgoing.decrementAndGet();
         }

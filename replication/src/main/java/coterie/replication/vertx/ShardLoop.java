@@ -35,7 +35,7 @@ public final class ShardLoop {
     /**
      * The memory for encoding is kept up to this, so that large values do not grow it each time.
      */
-    private static final int KEPT_BYTES = 4 << 20;
+    private static final int KEPT_BYTES = 1 << 20;
 
     private final int index;
     private final ContextInternal context;

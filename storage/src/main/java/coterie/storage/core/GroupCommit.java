@@ -63,6 +63,7 @@ final class GroupCommit {
             if (!drain.all(dots.state())) {
                 throw e;
             }
+            log.shrink();
             log.place();
         }
     }

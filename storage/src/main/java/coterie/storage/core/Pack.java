@@ -35,9 +35,9 @@ final class Pack implements Changes.Keeper {
     private long overwrittenBytes;
 
     /**
-     * Keeps a copy of a record's bytes.
+     * Keeps a copy of the bytes.
      *
-     * @param before the key's record until now, whose room is used if they fit
+     * @param before what the key has held until now, whose room is used if they fit
      */
     Packed keep(@Nullable Image before, byte[] bytes, int from, int length) {
         if (before instanceof Packed held && held.sizeBytes() >= length) {
