@@ -119,6 +119,11 @@ public final class Input {
         return bytes;
     }
 
+    /** Reads so many bytes without a copy: they are good for as long as the input's are. */
+    public ByteBuffer slice(int length) throws MalformedException {
+        return buffer.slice(take(length), length);
+    }
+
     /** Reads a text as {@link Output#text} wrote it. */
     public String text() throws MalformedException {
         return new String(bytes(count(1)), StandardCharsets.UTF_8);

@@ -1,14 +1,11 @@
 package coterie.storage.core;
 
 import coterie.storage.Held;
-import coterie.storage.table.Changes;
-import coterie.storage.table.RowMap;
+import coterie.storage.table.Row;
 import coterie.storage.table.Table;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
-import java.util.NavigableMap;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,7 +30,7 @@ record Above(List<Overlay> layers) {
     /** The record under a key, or null if LMDB has the last word. */
     @Nullable Held get(byte[] recordKey) {
         for (Overlay layer : layers) {
-            Held held = layer.get(recordKey);
+            Held held = layer.record(recordKey);
             if (held != null) {
                 return held;
             }
@@ -41,11 +38,10 @@ record Above(List<Overlay> layers) {
         return null;
     }
 
-    /** The row of a side table, or null if LMDB has the last word. */
-    Changes.@Nullable Row row(Table table, byte[] key) {
+    /** The row under a key, or null if LMDB has the last word. */
+    @Nullable Row row(Table table, byte[] key) {
         for (Overlay layer : layers) {
-            Changes changes = layer.changes();
-            Changes.Row row = changes == null ? null : changes.get(table, key);
+            Row row = layer.row(table, key);
             if (row != null) {
                 return row;
             }
@@ -53,43 +49,10 @@ record Above(List<Overlay> layers) {
         return null;
     }
 
-    /** All records, by record key. */
-    Merged<Overlay.Entry> records(byte[] from, boolean inclusive) {
-        return merged(Overlay::records, from, inclusive);
-    }
-
-    /** The records whose keys may not be in LMDB's listing index, by listing key. */
-    Merged<Overlay.Entry> appeared(byte[] from, boolean inclusive) {
-        return merged(Overlay::appeared, from, inclusive);
-    }
-
-    /** The rows of a side table, by key. */
-    Merged<Changes.Row> rows(Table table, byte[] from) {
-        return merged(
-                layer -> {
-                    Changes changes = layer.changes();
-                    return changes == null
-                            ? Collections.emptyNavigableMap()
-                            : changes.rows(table).inOrder();
-                },
-                from,
-                true);
-    }
-
-    private <V> Merged<V> merged(
-            Function<Overlay, NavigableMap<byte[], RowMap.Place<V>>> part,
-            byte[] from,
-            boolean inclusive) {
-        return new Merged<>(
-                layers.stream()
-                        .map(part)
-                        .filter(map -> !map.isEmpty())
-                        .map(map -> map.tailMap(from, inclusive).entrySet().iterator())
-                        .toList());
-    }
-
-    /** By how many records there are more than LMDB holds. */
-    int surplus() {
-        return layers.stream().mapToInt(Overlay::surplus).sum();
+    /** The keys of a table's rows from one on, in order; those of removed rows too. */
+    Iterator<byte[]> keys(Table table, byte[] from) {
+        List<Iterator<byte[]>> runs = new ArrayList<>();
+        layers.forEach(layer -> runs.addAll(layer.keys(table, from)));
+        return new Merged(runs);
     }
 }

@@ -30,7 +30,7 @@ import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/** Applies what was queued to the overlay, over what is synced. Used by the writer alone. */
+/** Applies what was queued to the group, over what is synced. Used by the writer alone. */
 final class Applier {
 
     private final Tables tables;
@@ -40,7 +40,7 @@ final class Applier {
     private final Host host;
     private final LongAdder diverged = new LongAdder();
     private final Output keyOutput = new Output(KeyCodec.MAX_BYTES);
-    private Overlay overlay = new Overlay();
+    private Group group = new Group();
     private Above above = Above.NOTHING;
     private Ledger ledger = Ledger.EMPTY;
     private @Nullable SideTransaction side;
@@ -67,8 +67,8 @@ final class Applier {
      * @param leave what there is room for
      */
     List<Applied> apply(
-            List<Work> taken, Overlay over, Above beneath, Ledger committed, Leave leave) {
-        overlay = over;
+            List<Work> taken, Group over, Above beneath, Ledger committed, Leave leave) {
+        group = over;
         above = beneath;
         ledger = committed;
         side = null;
@@ -103,7 +103,7 @@ final class Applier {
                     new SideTransaction(
                             new LayeredRows(above, snapshot),
                             ledger,
-                            overlay.changing(),
+                            group.changing(),
                             new SideTransaction.Terms(
                                     partitioner,
                                     dots,
@@ -144,8 +144,8 @@ final class Applier {
                 new ChangingCells(
                         partitioner,
                         pending.partition(),
-                        new LayeredRows(above.under(overlay), snapshot),
-                        overlay::changing);
+                        new LayeredRows(above.under(group), snapshot),
+                        group::changing);
         return new Applied.Answered<>(listener, pending.update().apply(cells));
     }
 
@@ -215,27 +215,23 @@ final class Applier {
     }
 
     private void remove(Key key, byte[] recordKey, Held held, ReadView snapshot) {
-        overlay.put(
-                new Overlay.Entry(
-                        key, recordKey, listingKey(key), null, Overlay.Before.of(key, held)));
+        group.list(listingKey(key), false);
+        group.put(key, recordKey, null, held);
         side(snapshot).unlist(recordKey);
     }
 
     private Held held(byte[] recordKey, ReadView snapshot) {
-        Held applied = overlay.get(recordKey);
+        Held applied = group.record(recordKey);
         Held synced = applied != null ? applied : above.get(recordKey);
         return synced != null ? synced : snapshot.record(recordKey);
     }
 
     private void put(Key key, byte[] recordKey, StoredRecord record, Held held, ReadView snapshot) {
-        byte @Nullable [] listingKey = held instanceof Held.Found ? null : listingKey(key);
-        overlay.put(
-                new Overlay.Entry(
-                        key,
-                        recordKey,
-                        listingKey,
-                        new Image.Fresh(record),
-                        Overlay.Before.of(key, held)));
+        // A listing shows whatever a point read has found, so the record comes last.
+        if (!(held instanceof Held.Found)) {
+            group.list(listingKey(key), true);
+        }
+        group.put(key, recordKey, record, held);
         if (Collect.awaits(record, settings.keptIdle())) {
             side(snapshot).list(key, recordKey, record);
         } else if (held instanceof Held.Damaged

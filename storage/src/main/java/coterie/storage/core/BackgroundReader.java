@@ -109,21 +109,17 @@ final class BackgroundReader {
     private Listing.Page list(Listing listing) {
         byte[] prefix = listingKey(listing, listing.prefix());
         byte[] after = listing.after();
-        boolean resumes = after != null && Arrays.compareUnsigned(after, listing.prefix()) >= 0;
-        byte[] from = resumes && after != null ? listingKey(listing, after) : prefix;
+        byte[] from =
+                after != null && Arrays.compareUnsigned(after, listing.prefix()) >= 0
+                        ? Walk.behind(listingKey(listing, after))
+                        : prefix;
         Above above = layers.visible();
         List<byte[]> keys = new ArrayList<>();
         int examined = 0;
         long bytes = 0;
         byte[] last = null;
         try (ReadView view = tables.background().renew();
-                Walk walk =
-                        new Walk(
-                                view.cursor(Table.LISTING),
-                                above.appeared(from, !resumes),
-                                prefix,
-                                from,
-                                resumes)) {
+                Walk walk = new Walk(above, view, Table.LISTING, prefix, from)) {
             while (walk.next()) {
                 if (keys.size() >= listing.limit()
                         || examined >= MAX_EXAMINED_KEYS

@@ -79,10 +79,7 @@ final class Backlog {
 
     /** Whether it is time for LMDB to take over what there is. */
     boolean isDue(long now) {
-        return layers.activeBytes() >= part * memoryBytes
-                || layers.activeRows() >= part * MOST_ROWS
-                || loggedBytes >= part * LOG_FACTOR * memoryBytes
-                || now - activeSince >= part * ageNanos;
+        return fill() >= part || now - activeSince >= part * ageNanos;
     }
 
     /** How long it takes until then, if nothing comes. */
@@ -92,8 +89,19 @@ final class Backlog {
 
     /** Whether no more may gather before LMDB has taken over what it has begun with. */
     boolean isFull() {
-        return layers.activeBytes() >= memoryBytes
-                || layers.activeRows() >= MOST_ROWS
-                || loggedBytes >= LOG_FACTOR * memoryBytes;
+        return fill() >= 1;
+    }
+
+    /** The share of the nearest bound that is reached: of memory, of rows or of the log. */
+    double fill() {
+        return Math.max(
+                (double) layers.activeRows() / MOST_ROWS,
+                Math.max((double) layers.activeBytes(), (double) loggedBytes / LOG_FACTOR)
+                        / memoryBytes);
+    }
+
+    /** How long a record may stay in the log before LMDB begins to take it over. */
+    long ageNanos() {
+        return ageNanos;
     }
 }

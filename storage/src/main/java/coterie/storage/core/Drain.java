@@ -1,9 +1,11 @@
 package coterie.storage.core;
 
+import coterie.storage.core.SortedTables.Transaction;
 import coterie.storage.log.CommitLog;
 import java.io.IOException;
-import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,6 +13,9 @@ import org.jspecify.annotations.Nullable;
  * writer, whose syncs would wait behind a long one. The last of them stores the shard's state, and
  * only then are the log's entries not needed any more: after a crash in between they are all
  * brought in again.
+ *
+ * <p>It rests between the transactions while it is ahead of the next batch. All at once they would
+ * take a good part of a core for seconds, and requests would queue.
  *
  * <p>The writer alone calls it. A commit that fails is tried once more, and where the disk is full
  * again and again, since what it holds is safe in the log; any other fault ends the shard.
@@ -28,14 +33,15 @@ final class Drain {
     private static final int PAGE_BYTES = 4 << 10;
 
     /**
-     * How many times as fast as the writer's new records the pieces go at least, so that it never
-     * has to wait.
+     * How many times as fast as the next batch fills or ages the pieces go, so that the writer
+     * never has to wait.
      */
     private static final double LEAD = 2;
 
     private final Tables tables;
     private final CommitLog log;
     private final Layers layers;
+    private final Backlog backlog;
     private final Room room;
     private final Host host;
     private final int pieceRows;
@@ -44,6 +50,7 @@ final class Drain {
     private volatile long commits;
     private final AtomicInteger flushes = new AtomicInteger();
     private volatile boolean isPartial;
+    private final AtomicBoolean isWanted = new AtomicBoolean();
     private boolean stuck;
     private long stuckSince;
 
@@ -62,27 +69,39 @@ final class Drain {
         this.tables = tables;
         this.log = log;
         this.layers = layers;
+        this.backlog = new Backlog(layers, overlayBytes, host.random());
         this.room = room;
         this.host = host;
     }
 
     /** What is frozen, and the state as of its last group. */
     private final class Generation {
-        private final Overlay overlay;
+        private final Memtable frozen;
         private final ShardState state;
-        private @Nullable List<Overlay.Row> rows;
+        private final boolean isHurried;
+        private final long begunNanos = host.nanos();
+        private Memtable.@Nullable Batch batch;
         private int stored;
 
-        Generation(Overlay overlay, ShardState state) {
-            this.overlay = overlay;
+        Generation(Memtable frozen, ShardState state, boolean isHurried) {
+            this.frozen = frozen;
+            this.isHurried = isHurried;
             this.state = state;
+        }
+
+        /** How long the next piece has time. Only between two pieces. */
+        long restNanos() {
+            double share = batch == null ? 0 : (double) stored / batch.size();
+            if (isHurried || isWanted.get() || LEAD * backlog.fill() >= share) {
+                return 0;
+            }
+            return begunNanos + (long) (share / LEAD * backlog.ageNanos()) - host.nanos();
         }
 
         /** Stores the next piece, and at least up to this share of all rows. Beside the writer. */
         void store(double share) throws IOException {
-            if (rows == null) {
-                rows = overlay.rows();
-            }
+            Memtable.Batch rows = batch == null ? frozen.batch() : batch;
+            batch = rows;
             // Set before flushes are looked at: a flush either sees this, or is seen.
             isPartial = true;
             double wanted = flushes.get() > 0 ? 1 : share;
@@ -91,56 +110,88 @@ final class Drain {
                             rows.size(),
                             Math.max(stored + pieceRows, (int) (wanted * rows.size())));
             boolean isLast = end == rows.size();
-            List<Overlay.Row> piece = rows.subList(stored, end);
+            int from = stored;
+            Consumer<Transaction> piece = transaction -> rows.store(from, end, transaction);
             isPartial = stored > 0 || !isLast;
             if (isLast) {
                 tables.commit(piece, state);
             } else {
                 tables.commitPiece(piece, state.commits());
             }
-            piece.forEach(row -> overlay.surplus(-row.surplus()));
             stored = end;
             isPartial = !isLast;
         }
     }
 
     /** Whether something is frozen and on its way. */
-    boolean isBusy() {
+    private boolean isBusy() {
         return generation != null;
     }
 
-    /** Whether a commit has ended of which nobody has taken note yet. */
-    boolean hasEnded() {
-        Host.Commit present = running;
-        return present != null && present.isDone();
+    /** What has gathered for the next batch. */
+    Backlog backlog() {
+        return backlog;
+    }
+
+    /** Has the tables take over what is in the log without a rest. From any thread. */
+    void hurry() {
+        isWanted.set(true);
+    }
+
+    /** How long it takes until {@link #goOn} has something to do, if nothing is written. */
+    long waitNanos() {
+        if (running != null) {
+            return running.isDone() ? 0 : Long.MAX_VALUE;
+        }
+        if (generation != null) {
+            return Math.max(0, stuck ? pauseNanos() : generation.restNanos());
+        }
+        if (!layers.isActive()) {
+            return Long.MAX_VALUE;
+        }
+        return isWanted.get() ? 0 : backlog.dueNanos(host.nanos());
+    }
+
+    private long pauseNanos() {
+        return stuckSince + PAUSE_NANOS - host.nanos();
+    }
+
+    /**
+     * Takes note of a commit that has ended, and begins the next piece or batch where it is due.
+     * Waits only where no more may gather.
+     *
+     * @param state as of the last group
+     */
+    void goOn(ShardState state) throws IOException {
+        if (running != null && running.isDone()) {
+            boolean _ = awaitPiece();
+        }
+        if (isBusy() && !stuck && backlog.isFull()) {
+            boolean _ = await();
+        }
+        if (running != null || waitNanos() > 0) {
+            return;
+        }
+        if (isBusy()) {
+            submit(false);
+        } else {
+            begin(state);
+        }
     }
 
     /** Freezes what is active, and begins to bring it into the tables. Only while not busy. */
-    void begin(ShardState state) {
-        generation = new Generation(layers.freeze(), state);
+    private void begin(ShardState state) {
+        generation = new Generation(layers.freeze(), state, isWanted.getAndSet(false));
+        backlog.isTaken();
         submit(false);
     }
 
     private void submit(boolean isAwaited) {
         Generation present = generation;
         if (present != null) {
-            double share =
-                    isAwaited
-                            ? 1
-                            : LEAD * layers.activeBytes() / Math.max(1, present.overlay.bytes());
+            double share = isAwaited ? 1 : LEAD * backlog.fill();
             running = host.commit(() -> present.store(share));
         }
-    }
-
-    /** Takes note of a commit that has ended, and begins the next, or one that found no room. */
-    void poll() throws IOException {
-        if (hasEnded() ? awaitPiece() : running == null && mayTryAgain()) {
-            submit(false);
-        }
-    }
-
-    private boolean mayTryAgain() {
-        return isBusy() && host.nanos() - stuckSince >= PAUSE_NANOS;
     }
 
     /**
@@ -148,10 +199,10 @@ final class Drain {
      *
      * @return false if there is no room for it
      */
-    boolean await() throws IOException {
+    private boolean await() throws IOException {
         while (isBusy()) {
             if (running == null) {
-                if (stuck && !mayTryAgain()) {
+                if (stuck && pauseNanos() > 0) {
                     return false;
                 }
                 submit(true);

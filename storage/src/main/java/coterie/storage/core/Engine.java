@@ -99,7 +99,11 @@ public final class Engine implements StorageEngine {
         tables.begin(opened);
         dots.committed(opened);
         log.begin(dots.run());
-        layers = new Layers(settings.durability() == Durability.ASYNC);
+        layers =
+                new Layers(
+                        settings.durability() == Durability.ASYNC,
+                        tables.fill(Reader.WRITER).records(),
+                        dots.run());
         room = new Room(tables, disk.space(), settings.map().maxBytes(), host);
         drain =
                 new Drain(
@@ -295,7 +299,7 @@ public final class Engine implements StorageEngine {
             fill = new Fill(0, 0, 0);
         }
         return new StorageStatistics(
-                fill.records() + layers.visible().surplus(),
+                layers.records(),
                 fill.usedBytes(),
                 tables.mapBytes(),
                 inline.reads(),

@@ -4,7 +4,7 @@ import coterie.storage.log.CommitLog;
 import coterie.storage.table.Changes;
 import coterie.storage.table.Ledger;
 import java.io.IOException;
-import java.util.List;
+import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,11 +44,11 @@ final class GroupCommit {
     }
 
     /** An entry of the log that is ready to be written. */
-    private record Draft(ShardState state, LogEntry.Images images) {}
+    private record Draft(ShardState state, ByteBuffer entry) {}
 
     /** Drafts an entry of all that is applied and not yet synced, and finds a place for it. */
     void draft() throws IOException {
-        Overlay group = layers.unsynced();
+        Group group = layers.unsynced();
         ShardState state = dots.next(false, group.changes());
         Draft drafted = new Draft(state, LogEntry.encode(log.draft(), group, state));
         place();
@@ -81,10 +81,10 @@ final class GroupCommit {
         }
         draft = null;
         long bytes = log.append(writing.state().commits());
-        Overlay group = layers.unsynced();
+        Group group = layers.unsynced();
         Changes changes = group.changes();
         dots.committed(writing.state());
-        layers.seal(writing.images(), () -> sum(changes));
+        layers.seal(writing.entry(), () -> sum(changes));
         trees.committed(group);
         if (changes != null) {
             changes.durable().forEach(host::post);
@@ -110,7 +110,7 @@ final class GroupCommit {
             tables.end(state, trees.rows(state.commits()));
         } catch (IOException e) {
             host.log().log(System.Logger.Level.WARNING, "the trees could not be stored", e);
-            tables.commit(List.of(), state);
+            tables.commit(_ -> {}, state);
         }
     }
 

@@ -9,7 +9,6 @@ import coterie.storage.Held;
 import coterie.storage.HintCount;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.table.CellRows;
-import coterie.storage.table.Changes;
 import coterie.storage.table.SideReader;
 import coterie.storage.version.DivergedException;
 import java.io.UncheckedIOException;
@@ -93,10 +92,9 @@ final class InlineReader {
             targets = new TreeSet<>(hints.keySet());
         }
         for (Overlay layer : above.layers()) {
-            Changes changes = layer.changes();
-            if (changes != null && !changes.targets().isEmpty()) {
+            if (!layer.uncountedTargets().isEmpty()) {
                 targets = new TreeSet<>(targets);
-                targets.addAll(changes.targets());
+                targets.addAll(layer.uncountedTargets());
             }
         }
         return targets;

@@ -1,7 +1,6 @@
 package coterie.storage.core;
 
-import coterie.storage.table.Changes;
-import coterie.storage.table.Table;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.StampedLock;
@@ -20,17 +19,25 @@ final class Layers {
 
     private final boolean unsyncedShows;
     private final StampedLock lock = new StampedLock();
-    private Overlay unsynced = new Overlay();
-    private Overlay active = new Overlay();
-    private @Nullable Overlay frozen;
+    private final KeyedHash hash;
+    private Group unsynced = new Group();
+    private Memtable active;
+    private @Nullable Memtable frozen;
+    private long syncedRecords;
+    private volatile long visibleRecords;
     private volatile Above synced = Above.NOTHING;
     private volatile Above visible = Above.NOTHING;
 
     /**
      * @param unsyncedShows whether readers see what a crash may take back: in async durability
+     * @param records how many LMDB holds
+     * @param secret which no client can know
      */
-    Layers(boolean unsyncedShows) {
+    Layers(boolean unsyncedShows, long records, long secret) {
         this.unsyncedShows = unsyncedShows;
+        this.syncedRecords = records;
+        this.hash = new KeyedHash(secret);
+        this.active = new Memtable(hash);
         publish();
     }
 
@@ -45,6 +52,16 @@ final class Layers {
             layers.addFirst(unsynced);
         }
         visible = new Above(List.copyOf(layers));
+        count();
+    }
+
+    private void count() {
+        visibleRecords = syncedRecords + (unsyncedShows ? unsynced.surplus() : 0);
+    }
+
+    /** How many records readers may find. From any thread. */
+    long records() {
+        return visibleRecords;
     }
 
     /** What is synced: what the trees show, and what the tables of hints and tombstones do. */
@@ -58,7 +75,7 @@ final class Layers {
     }
 
     /** Where the writer applies what it takes. */
-    Overlay unsynced() {
+    Group unsynced() {
         return unsynced;
     }
 
@@ -66,6 +83,7 @@ final class Layers {
     void apply(Runnable changes) {
         if (unsyncedShows) {
             locked(changes);
+            count();
         } else {
             changes.run();
         }
@@ -73,32 +91,34 @@ final class Layers {
 
     /** What was applied is lost. */
     void drop() {
-        unsynced = new Overlay();
+        unsynced = new Group();
         publish();
     }
 
     /**
      * What was applied is synced.
      *
+     * @param entry its bytes in the log
      * @param andThen what belongs to it, for {@link #together}
      */
-    void seal(LogEntry.Images images, Runnable andThen) {
+    void seal(ByteBuffer entry, Runnable andThen) {
         locked(() -> {
-            active.cover(unsynced, images);
+            active.cover(entry);
+            syncedRecords += unsynced.surplus();
             andThen.run();
-            unsynced = new Overlay();
+            unsynced = new Group();
             publish();
         });
     }
 
     /** Sets what is active apart, for LMDB. Only while nothing is frozen. */
-    Overlay freeze() {
+    Memtable freeze() {
         if (frozen != null) {
-            throw new IllegalStateException("there is a frozen overlay");
+            throw new IllegalStateException("there is a frozen memtable");
         }
-        Overlay freezing = active;
+        Memtable freezing = active;
         frozen = freezing;
-        active = new Overlay();
+        active = new Memtable(hash);
         publish();
         return freezing;
     }
@@ -131,10 +151,7 @@ final class Layers {
 
     /** How many records, cells and hints are active. */
     int activeRows() {
-        Changes side = active.changes();
-        return side == null
-                ? active.size()
-                : active.size() + side.rows(Table.CELLS).size() + side.rows(Table.HINTS).size();
+        return active.scatteredRows();
     }
 
     /**
@@ -142,7 +159,7 @@ final class Layers {
      * few hot keys would take all the room of a small disk.
      */
     long bytes() {
-        Overlay present = frozen;
+        Memtable present = frozen;
         return unsynced.bytes()
                 + active.writtenBytes()
                 + (present == null ? 0 : present.writtenBytes());

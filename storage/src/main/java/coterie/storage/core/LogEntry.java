@@ -5,7 +5,6 @@ import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
 import coterie.storage.codec.RecordCodec;
-import coterie.storage.table.Changes;
 import coterie.storage.table.Table;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
@@ -37,35 +36,25 @@ final class LogEntry {
         /**
          * A row.
          *
-         * @param value null where it is removed
+         * @param value a part of the entry's bytes, or null where it is removed
          */
-        void row(Table table, byte[] key, byte @Nullable [] value);
+        void row(Table table, byte[] key, @Nullable ByteBuffer value);
     }
 
     /**
-     * Where the records of an entry stand in its bytes, which are good until the next entry is
-     * drafted.
+     * Writes an entry, and returns its bytes, which are good for as long as the output's are.
      *
-     * @param starts by the order of the overlay's entries; of no meaning where one is removed
+     * <p>The listing index comes first, so that a listing shows whatever a point read has found.
      */
-    @SuppressWarnings("ArrayRecordComponent") // compared by nobody
-    record Images(byte[] bytes, int[] starts, int[] lengths) {}
-
-    /** Writes an entry. */
-    static Images encode(Output out, Overlay overlay, ShardState state) {
-        int[] starts = new int[overlay.size()];
-        int[] lengths = new int[starts.length];
-        int i = 0;
+    static ByteBuffer encode(Output out, Group group, ShardState state) {
+        int start = out.size();
         out.u8(FORMAT);
         byte[] bytes = state.encode();
         out.u16(bytes.length);
         out.bytes(bytes);
-        for (Overlay.Entry entry : overlay.entries()) {
+        rows(out, group, Table.LISTING);
+        for (Group.Entry entry : group.entries()) {
             StoredRecord record = entry.record();
-            byte[] listingKey = entry.listingKey();
-            if (listingKey != null) {
-                row(out, Table.LISTING, listingKey, record == null ? null : new byte[0]);
-            }
             if (record == null) {
                 row(out, Table.RECORDS, entry.recordKey(), null);
             } else {
@@ -73,19 +62,15 @@ final class LogEntry {
                 int lengthAt = out.size();
                 out.u32(0);
                 RecordCodec.encode(out, record);
-                starts[i] = lengthAt + Integer.BYTES;
-                lengths[i] = out.size() - starts[i];
-                out.setU32(lengthAt, lengths[i]);
-            }
-            i++;
-        }
-        Changes changes = overlay.changes();
-        if (changes != null) {
-            for (Table table : Table.BESIDE) {
-                changes.forEach(table, (key, row) -> row(out, table, key, row.value()));
+                out.setU32(lengthAt, out.size() - lengthAt - Integer.BYTES);
             }
         }
-        return new Images(out.array(), starts, lengths);
+        Table.BESIDE.forEach(table -> rows(out, group, table));
+        return ByteBuffer.wrap(out.array(), start, out.size() - start);
+    }
+
+    private static void rows(Output out, Group group, Table table) {
+        group.rows(table).forEach((key, row) -> row(out, table, key, row.value()));
     }
 
     private static void key(Output out, Table table, byte[] key) {
@@ -119,7 +104,7 @@ final class LogEntry {
             Table table = Table.logged(in.u8());
             byte[] key = in.bytes(in.u16());
             int length = in.u32();
-            visitor.row(table, key, length == REMOVED ? null : in.bytes(length));
+            visitor.row(table, key, length == REMOVED ? null : in.slice(length));
         }
         return state;
     }

@@ -28,43 +28,34 @@ final class PartitionScan {
      */
     Scan.Page read(Scan scan, ReadView snapshot, Above above) {
         Key after = scan.after();
-        byte[] from = after == null ? startOf(scan) : KeyCodec.recordKey(scan.partition(), after);
+        byte[] from =
+                after == null
+                        ? startOf(scan)
+                        : Walk.behind(KeyCodec.recordKey(scan.partition(), after));
         long lastHash = scan.range() == null ? -1L : scan.range().last();
         List<Scan.Entry> entries = new ArrayList<>();
         long bytes = 0;
         try (ReadView view = snapshot.renew();
-                Walk walk =
-                        new Walk(
-                                view.cursor(Table.RECORDS),
-                                above.records(from, after == null),
-                                partitionPrefix(scan),
-                                from,
-                                after != null)) {
+                Walk walk = new Walk(above, view, Table.RECORDS, partitionPrefix(scan), from)) {
             while (walk.next() && Long.compareUnsigned(hashIn(walk.key()), lastHash) <= 0) {
                 if (entries.size() >= scan.maxRecords()
                         || (bytes >= scan.maxBytes() && !entries.isEmpty())) {
                     return new Scan.Page(entries, entries.getLast().key());
                 }
-                Scan.Entry entry = entry(walk, view);
-                if (entry != null) {
+                ByteBuffer value = walk.value();
+                Scan.Entry entry = value == null ? null : entry(walk.key(), value, view);
+                if (value != null && entry != null) {
                     entries.add(entry);
-                    bytes += walk.sizeBytes();
+                    bytes += walk.key().length + value.remaining();
                 }
             }
         }
         return new Scan.Page(entries, null);
     }
 
-    private Scan.@Nullable Entry entry(Walk walk, ReadView view) {
-        Overlay.Entry overlaid = walk.overlaid();
-        if (overlaid != null) {
-            return overlaid.image() == null
-                    ? null
-                    : new Scan.Entry(overlaid.key(), overlaid.held());
-        }
+    private Scan.@Nullable Entry entry(byte[] recordKey, ByteBuffer value, ReadView view) {
         try {
-            return new Scan.Entry(
-                    ReadView.keyOf(walk.key()), view.decode(walk.key(), walk.stored()));
+            return new Scan.Entry(ReadView.keyOf(recordKey), view.decode(recordKey, value));
         } catch (MalformedException e) {
             tables.damaged().increment();
             return null;

@@ -5,9 +5,11 @@ import coterie.storage.codec.MalformedException;
 import coterie.storage.log.CommitLog;
 import coterie.storage.log.Tail;
 import coterie.storage.table.CellRows;
+import coterie.storage.table.Row;
 import coterie.storage.table.SideReader;
 import coterie.storage.table.Table;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.Map;
@@ -129,7 +131,8 @@ final class Recovery {
         return commit(damaged ? anew(last) : last, damaged || stored == null);
     }
 
-    private void take(Table table, byte[] key, byte @Nullable [] value) {
+    private void take(Table table, byte[] key, @Nullable ByteBuffer logged) {
+        byte[] value = Row.copyOf(logged).value();
         rows.computeIfAbsent(table, _ -> new TreeMap<>(Arrays::compareUnsigned)).put(key, value);
         bytes += key.length + (value == null ? 0 : value.length);
     }

@@ -71,11 +71,11 @@ final class ShardTrees {
         }
     }
 
-    /** The overlay is synced. */
-    void committed(Overlay overlay) {
+    /** The group is synced. */
+    void committed(Group group) {
         tables.reports().drain(upkeep);
-        for (Overlay.Entry entry : overlay.entries()) {
-            Overlay.Before before = entry.before();
+        for (Group.Entry entry : group.entries()) {
+            Group.Before before = entry.before();
             upkeep.changed(entry.key(), before.counted(), before.damaged(), entry.record());
         }
     }

@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.SortedMap;
@@ -105,12 +104,12 @@ final class Tables {
                         treeRows.forEach((key, row) -> put(transaction, Table.TREES, key, row)));
     }
 
-    /** Stores the last rows of an overlay, and the state. */
-    void commit(List<Overlay.Row> rows, ShardState state) throws IOException {
+    /** Stores the last rows of a batch, and the state. */
+    void commit(Consumer<Transaction> rows, ShardState state) throws IOException {
         write(
                 state,
                 transaction -> {
-                    rows.forEach(row -> row.store().accept(transaction));
+                    rows.accept(transaction);
                     transaction.remove(Table.SHARD, UNFINISHED_KEY);
                 });
     }
@@ -119,9 +118,9 @@ final class Tables {
      * Stores some rows of the groups up to this one, and notes that a start must find all of those
      * in the log.
      */
-    void commitPiece(List<Overlay.Row> rows, long group) throws IOException {
+    void commitPiece(Consumer<Transaction> rows, long group) throws IOException {
         sorted.commit(transaction -> {
-            rows.forEach(row -> row.store().accept(transaction));
+            rows.accept(transaction);
             put(
                     transaction,
                     Table.SHARD,

@@ -1,50 +1,53 @@
 package coterie.storage.core;
 
-import coterie.storage.table.RowMap.Place;
+import coterie.storage.table.Row;
+import coterie.storage.table.Table;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
-import java.util.Map;
+import java.util.Iterator;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Walks through a table and what lies over it, as one, in the order of the keys. Where both have a
- * key, the overlay's entry is shown.
+ * key, the overlay's row is shown. It stops at removed rows too, so that its user can give up among
+ * many of them.
  */
 final class Walk implements AutoCloseable {
 
-    private final SortedTables.Cursor cursor;
+    static final byte[] ANY_PREFIX = {};
+
+    private final Above above;
+    private final Table table;
     private final byte[] prefix;
-    private final Merged<Overlay.Entry> overlaid;
+    private final Iterator<byte[]> overlaid;
+    private final SortedTables.Cursor cursor;
     private byte @Nullable [] stored;
-    private Map.@Nullable Entry<byte[], Place<Overlay.Entry>> over;
-    private Overlay.@Nullable Entry entry;
+    private byte @Nullable [] over;
     private boolean atStored;
     private boolean atOver;
     private byte[] key = {};
 
     /**
-     * Stands before the first entry.
+     * Stands before the first row.
      *
-     * @param cursor a fresh cursor of the table; closed with the walk
-     * @param overlaid what lies over it, from where the walk begins
+     * @param above taken before the view was
      * @param prefix with which all keys begin that are shown
-     * @param from the least key that is shown, or where {@code after} is set, the one behind which
-     *     the walk begins
+     * @param from the least key that is shown
      */
-    Walk(
-            SortedTables.Cursor cursor,
-            Merged<Overlay.Entry> overlaid,
-            byte[] prefix,
-            byte[] from,
-            boolean after) {
-        this.cursor = cursor;
+    Walk(Above above, ReadView view, Table table, byte[] prefix, byte[] from) {
+        this.above = above;
+        this.table = table;
         this.prefix = prefix;
-        this.overlaid = overlaid;
+        this.overlaid = above.keys(table, from);
+        this.cursor = view.cursor(table);
         stored = keyIf(cursor.seek(from));
-        if (after && stored != null && Arrays.equals(stored, from)) {
-            stored = keyIf(cursor.next());
-        }
         over = nextOver();
+    }
+
+    /** The least key that is greater than this one. */
+    static byte[] behind(byte[] key) {
+        return Arrays.copyOf(key, key.length + 1);
     }
 
     private byte @Nullable [] keyIf(boolean found) {
@@ -54,23 +57,21 @@ final class Walk implements AutoCloseable {
         ByteBuffer buffer = cursor.key();
         byte[] bytes = new byte[buffer.remaining()];
         buffer.get(buffer.position(), bytes);
-        return startsWith(bytes, prefix) ? bytes : null;
+        return ifPrefixed(bytes);
     }
 
-    private Map.@Nullable Entry<byte[], Place<Overlay.Entry>> nextOver() {
-        if (!overlaid.hasNext()) {
-            return null;
-        }
-        Map.Entry<byte[], Place<Overlay.Entry>> next = overlaid.next();
-        return startsWith(next.getKey(), prefix) ? next : null;
+    private byte @Nullable [] nextOver() {
+        return overlaid.hasNext() ? ifPrefixed(overlaid.next()) : null;
     }
 
-    static boolean startsWith(byte[] bytes, byte[] prefix) {
-        return bytes.length >= prefix.length
-                && Arrays.equals(bytes, 0, prefix.length, prefix, 0, prefix.length);
+    private byte @Nullable [] ifPrefixed(byte[] bytes) {
+        boolean isSo =
+                bytes.length >= prefix.length
+                        && Arrays.equals(bytes, 0, prefix.length, prefix, 0, prefix.length);
+        return isSo ? bytes : null;
     }
 
-    /** Goes to the next entry; false at the end. */
+    /** Goes to the next row; false at the end. */
     boolean next() {
         if (atStored) {
             stored = keyIf(cursor.next());
@@ -78,43 +79,31 @@ final class Walk implements AutoCloseable {
         if (atOver) {
             over = nextOver();
         }
-        byte[] below = stored;
-        Map.Entry<byte[], Place<Overlay.Entry>> above = over;
-        int order =
-                below == null
-                        ? 1
-                        : above == null ? -1 : Arrays.compareUnsigned(below, above.getKey());
-        atStored = below != null && order <= 0;
-        atOver = above != null && order >= 0;
-        entry = null;
-        if (atOver && above != null) {
-            key = above.getKey();
-            entry = above.getValue().row();
-        } else if (atStored && below != null) {
-            key = below;
+        byte[] lower = stored;
+        byte[] upper = over;
+        int order = lower == null ? 1 : upper == null ? -1 : Arrays.compareUnsigned(lower, upper);
+        atStored = lower != null && order <= 0;
+        atOver = upper != null && order >= 0;
+        if (atOver && upper != null) {
+            key = upper;
+        } else if (atStored && lower != null) {
+            key = lower;
         }
         return atStored || atOver;
     }
 
-    /** The entry's key. */
+    /** The row's key. */
     byte[] key() {
         return key;
     }
 
-    /** The entry of the overlay, or null where the table's is in force. */
-    Overlay.@Nullable Entry overlaid() {
-        return entry;
-    }
-
-    /** The bytes that the table holds, good until the walk goes on. */
-    ByteBuffer stored() {
-        return cursor.value();
-    }
-
-    /** The size of the entry: what the table holds, or about what it will. */
-    long sizeBytes() {
-        Overlay.Entry above = overlaid();
-        return key.length + (above == null ? stored().remaining() : above.sizeBytes());
+    /** The row's value, good until the walk goes on, or null where it is removed. */
+    @Nullable ByteBuffer value() {
+        if (!atOver) {
+            return cursor.value();
+        }
+        Row row = Objects.requireNonNull(above.row(table, key), "an overlay has lost a row");
+        return row.buffer();
     }
 
     @Override

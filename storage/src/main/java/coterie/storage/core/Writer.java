@@ -47,7 +47,6 @@ public final class Writer {
     private final LongAdder commits = new LongAdder();
     private volatile boolean stopped;
     private volatile boolean ended;
-    private volatile boolean drainWanted;
     private long unsyncedSince;
     private long askedForRoom;
     private List<Work> taken = List.of();
@@ -74,7 +73,7 @@ public final class Writer {
         this.dots = dots;
         this.trees = trees;
         this.room = room;
-        this.backlog = new Backlog(layers, settings.overlayBytes(), host.random());
+        this.backlog = drain.backlog();
         this.settings = settings;
         this.host = host;
     }
@@ -83,20 +82,12 @@ public final class Writer {
      * How long there is nothing to do unless somebody wakes the writer; 0 if there is something.
      */
     public long waitNanos() {
-        boolean mayDrain = drainWanted && layers.isActive() && !drain.isBusy();
-        if (queue.hasWork() || drain.hasEnded() || mayDrain) {
+        if (queue.hasWork()) {
             return 0;
         }
-
-        if (!layers.unsynced().isEmpty()) {
-            return Math.max(0, syncDueNanos());
-        }
-        if (room.isFull() || drain.isStuck()) {
-            return IDLE_NANOS;
-        }
-        return drain.isBusy() || !layers.isActive()
-                ? Long.MAX_VALUE
-                : backlog.dueNanos(host.nanos());
+        long idleNanos = room.isFull() ? IDLE_NANOS : Long.MAX_VALUE;
+        long ownNanos = layers.unsynced().isEmpty() ? idleNanos : Math.max(0, syncDueNanos());
+        return Math.min(ownNanos, drain.waitNanos());
     }
 
     private long syncDueNanos() {
@@ -137,7 +128,7 @@ public final class Writer {
 
     private void apply() throws IOException {
         Applier.Leave leave = leave();
-        Overlay over = layers.unsynced();
+        Group over = layers.unsynced();
         if (over.isEmpty()) {
             unsyncedSince = host.nanos();
         }
@@ -274,30 +265,13 @@ public final class Writer {
 
     /** Does what can wait until a turn's updates are acknowledged. */
     public void goOn() throws IOException {
-        goOnIntoTables();
+        drain.goOn(dots.state());
         trees.answer(queue, dots.state().commits(), layers.synced());
-    }
-
-    /** Lets the tables take over the log, when there is enough of it, or for long enough. */
-    private void goOnIntoTables() throws IOException {
-        drain.poll();
-        if (!layers.isActive()) {
-            return;
-        }
-        if (!drainWanted && !backlog.isDue(host.nanos())) {
-            return;
-        }
-        if (drain.isBusy() && (!backlog.isFull() || drain.isStuck() || !drain.await())) {
-            return;
-        }
-        drainWanted = false;
-        drain.begin(dots.state());
-        backlog.isTaken();
     }
 
     /** Lets the tables soon take over what is in the log. From any thread. */
     void wantDrain() {
-        drainWanted = true;
+        drain.hurry();
         host.wakeWriter();
     }
 

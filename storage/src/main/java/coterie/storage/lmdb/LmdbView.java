@@ -85,19 +85,24 @@ final class LmdbView implements SortedTables.View {
     @Override
     public SortedTables.Cursor cursor(Table table) {
         try {
-            return new Place(table(table).openCursor(transaction));
+            return new Place(table(table).openCursor(transaction), keyBuffer);
         } catch (LmdbException e) {
             throw unreadable(e);
         }
     }
 
-    private record Place(Cursor<ByteBuffer> cursor) implements SortedTables.Cursor {
+    private record Place(Cursor<ByteBuffer> cursor, ByteBuffer keyBuffer)
+            implements SortedTables.Cursor {
 
         @Override
         public boolean seek(byte[] key) {
-            ByteBuffer start = ByteBuffer.allocateDirect(key.length).put(key).flip();
+            // A peer may ask for a listing behind what is too long to be a key.
+            ByteBuffer start =
+                    key.length <= keyBuffer.capacity()
+                            ? keyBuffer.clear()
+                            : ByteBuffer.allocateDirect(key.length);
             try {
-                return cursor.get(start, GetOp.MDB_SET_RANGE);
+                return cursor.get(start.put(key).flip(), GetOp.MDB_SET_RANGE);
             } catch (LmdbException e) {
                 throw unreadable(e);
             }

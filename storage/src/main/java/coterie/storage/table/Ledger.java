@@ -108,9 +108,8 @@ public record Ledger(
             newHints = Collections.unmodifiableSortedMap(counts);
         }
         SortedMap<Owed, Long> newOwed = new TreeMap<>(owed);
-        changes.forEach(
-                Table.OWED,
-                (key, row) -> {
+        changes.rows(Table.OWED)
+                .forEach((key, row) -> {
                     byte[] value = row.value();
                     if (value == null) {
                         newOwed.remove(decoded(key));

@@ -221,12 +221,8 @@ public final class SideTransaction {
     }
 
     private @Nullable ByteBuffer get(Table table, byte[] key) {
-        Changes.Row over = changes.get(table, key);
-        if (over == null) {
-            return rows.get(table, key);
-        }
-        byte[] value = over.value();
-        return value == null ? null : ByteBuffer.wrap(value);
+        Row over = changes.get(table, key);
+        return over == null ? rows.get(table, key) : over.buffer();
     }
 
     private void owe(Slot.Hint slot) {

@@ -2,8 +2,6 @@ package coterie.storage.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.ring.Key;
-import java.nio.charset.StandardCharsets;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
@@ -18,7 +16,7 @@ class BacklogTest {
     private static final int TIMES = 100;
 
     private final Backlog backlog =
-            new Backlog(new Layers(false), MEMORY_BYTES, new SplittableRandom(1));
+            new Backlog(new Layers(false, 0, 1), MEMORY_BYTES, new SplittableRandom(1));
 
     /** How long a log must be until LMDB takes over, with nothing in memory and no time passed. */
     private long drawn() {
@@ -49,7 +47,8 @@ class BacklogTest {
     @ParameterizedTest
     @CsvSource({"16, 5", "64, 20", "256, 60"})
     void moreMemoryMayTakeLongerToFill(long mebibytes, long seconds) {
-        Backlog larger = new Backlog(new Layers(false), mebibytes << 20, new SplittableRandom(1));
+        Backlog larger =
+                new Backlog(new Layers(false, 0, 1), mebibytes << 20, new SplittableRandom(1));
         long age = TimeUnit.SECONDS.toNanos(seconds);
         larger.grows(0);
 
@@ -60,15 +59,12 @@ class BacklogTest {
 
     @Test
     void manySmallRowsFillItWhateverTheMemory() {
-        Layers layers = new Layers(false);
+        Layers layers = new Layers(false, 0, 1);
         Backlog large = new Backlog(layers, 1L << 30, new SplittableRandom(1));
-        Overlay active = layers.synced().layers().getFirst();
         for (int row = 0; row < Backlog.MOST_ROWS; row++) {
             assertThat(large.isFull()).isFalse();
-            byte[] key = Integer.toString(row).getBytes(StandardCharsets.US_ASCII);
-            active.put(
-                    new Overlay.Entry(
-                            Key.of("b", key), key, null, null, new Overlay.Before(null, true)));
+            MemtableTest.put(layers, "k" + row, null);
+            MemtableTest.sync(layers);
         }
 
         assertThat(large.isDue(0)).isTrue();

@@ -73,10 +73,15 @@ class DrainTest {
         return shard.disk().table(Table.RECORDS).size();
     }
 
+    /** The listing's rows come first, and fill whole pieces but for one row. */
+    private static int storedAfter(int pieces) {
+        return pieces * Drain.PIECE_ROWS - KEYS % Drain.PIECE_ROWS;
+    }
+
     private void drainUpTo(int pieces) {
         write("k");
         shard.drain();
-        shard.runUntil(() -> stored() == pieces * Drain.PIECE_ROWS);
+        shard.runUntil(() -> stored() == storedAfter(pieces));
     }
 
     @Test
@@ -240,7 +245,7 @@ class DrainTest {
         write("last");
         shard.drain();
         shard.runUntil(() -> stored() > 2 * KEYS);
-        assertThat(stored()).isEqualTo(2 * KEYS + Drain.PIECE_ROWS);
+        assertThat(stored()).isEqualTo(2 * KEYS + storedAfter(1));
     }
 
     @Test
@@ -281,9 +286,9 @@ class DrainTest {
         shard.runUntil(() -> durable == KEYS);
         shard.drain();
 
-        shard.runUntil(() -> stored() == Drain.PIECE_ROWS);
+        shard.runUntil(() -> stored() == storedAfter(1));
 
-        assertThat(shard.disk().table(Table.TOMBSTONES)).hasSize(Drain.PIECE_ROWS);
+        assertThat(shard.disk().table(Table.TOMBSTONES)).hasSize(storedAfter(1));
     }
 
     private void updateHints(Function<Key, Update> update) {

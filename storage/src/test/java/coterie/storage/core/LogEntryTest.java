@@ -4,14 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.storage.EngineProbe;
+import coterie.storage.Held;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
+import coterie.storage.table.Row;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 final class LogEntryTest {
@@ -24,6 +27,10 @@ final class LogEntryTest {
 
     private static String hex(byte[] bytes) {
         return HexFormat.of().formatHex(bytes);
+    }
+
+    private static String hex(ByteBuffer bytes) {
+        return hex(Objects.requireNonNull(Row.copyOf(bytes).value()));
     }
 
     private static byte[] bytes(String text) {
@@ -86,17 +93,12 @@ final class LogEntryTest {
 
     @Test
     void whatIsWrittenIsFormat1() {
-        Overlay overlay = new Overlay();
-        overlay.put(
-                new Overlay.Entry(
-                        EngineProbe.key("k"),
-                        bytes("key"),
-                        bytes("listed"),
-                        null,
-                        new Overlay.Before(null, false)));
+        Group group = new Group();
+        group.put(EngineProbe.key("k"), bytes("key"), null, Held.Missing.MISSING);
+        group.list(bytes("listed"), false);
         Output out = new Output();
-        LogEntry.encode(out, overlay, STATE);
-        assertThat(hex(out.toBytes()))
+        out.zeros(3);
+        assertThat(hex(LogEntry.encode(out, group, STATE)))
                 .isEqualTo(FORMAT_1 + removed(1, "listed") + removed(0, "key"));
     }
 

@@ -81,7 +81,7 @@ final class ShardTreesTest {
         ShardState clean = Objects.requireNonNull(tables.readState());
         assertThat(tables.readTrees()).hasSize(PARTITIONER.partitions());
         tables.commit(
-                List.of(),
+                _ -> {},
                 new ShardState(
                         clean.incarnation(),
                         clean.sequence(),

@@ -11,6 +11,7 @@ import coterie.storage.codec.RecordCodec;
 import coterie.storage.core.SimulatedSpace.FullException;
 import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.log.WrittenEntry;
+import coterie.storage.table.Row;
 import coterie.storage.table.Table;
 import coterie.storage.version.Siblings;
 import java.io.IOException;
@@ -322,7 +323,7 @@ public final class SimulatedDisk {
                             entry.bytes(),
                             (table, key, row) -> {
                                 undo.add(new Before(table, key, durable(table).get(key)));
-                                put(table, key, row);
+                                put(table, key, Row.copyOf(row).value());
                             });
         } catch (MalformedException impossible) {
             throw new IOException(impossible);

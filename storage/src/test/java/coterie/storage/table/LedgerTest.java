@@ -7,6 +7,7 @@ import coterie.storage.HintCount;
 import coterie.storage.codec.MalformedException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -52,7 +53,7 @@ class LedgerTest {
     void theOldestHintIsFoundWithoutPassingAllThatWereDelivered() {
         Ledger ledger = Ledger.EMPTY;
         for (; delivered < HINTS; delivered++) {
-            Changes changes = new Changes(new PlainMaps());
+            Changes changes = new Changes(() -> new TreeMap<>(Arrays::compareUnsigned));
             changes.grow(TARGET, delivered == 0 ? HINTS : -1, 0);
             ledger = ledger.after(changes, new Order());
 

@@ -1,0 +1,182 @@
+package coterie.storage.core;
+
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.storage.Held;
+import coterie.storage.StoredRecord;
+import coterie.storage.codec.Output;
+import coterie.storage.codec.RecordCodec;
+import coterie.storage.merkle.Counted;
+import coterie.storage.table.Changes;
+import coterie.storage.table.Row;
+import coterie.storage.table.Table;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.SortedSet;
+import java.util.concurrent.ConcurrentSkipListMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What is applied and waits for its sync. Records are still objects here, so that a hot key is
+ * encoded once for the whole group.
+ */
+final class Group implements Overlay {
+
+    /** What an entry weighs besides its values. */
+    private static final long OVERHEAD_BYTES = 512;
+
+    /** What a sibling takes beside its value: dot, time, type and its share of the context. */
+    private static final long SIBLING_BYTES = 64;
+
+    /**
+     * What lies beneath under a record's key, as far as the trees want to know.
+     *
+     * @param counted what it counts for, or null if there is none or it cannot be read
+     * @param damaged whether there is one that cannot be read
+     */
+    record Before(@Nullable Counted counted, boolean damaged) {
+
+        boolean isThere() {
+            return counted != null || damaged;
+        }
+    }
+
+    /**
+     * One record.
+     *
+     * @param record null where it is removed
+     */
+    @SuppressWarnings("ArrayRecordComponent") // compared by nobody
+    record Entry(Key key, byte[] recordKey, @Nullable StoredRecord record, Before before) {
+
+        private long sizeBytes() {
+            return record == null
+                    ? 0
+                    : record.siblings().sizeBytes()
+                            + SIBLING_BYTES * record.siblings().values().size();
+        }
+
+        private int surplus() {
+            return (record == null ? 0 : 1) - (before.isThere() ? 1 : 0);
+        }
+    }
+
+    private final NavigableMap<byte[], Entry> records = sorted();
+    private final NavigableMap<byte[], Row> listing = sorted();
+    private volatile @Nullable Changes changes;
+    private int surplus;
+    private long bytes;
+
+    private static <V> NavigableMap<byte[], V> sorted() {
+        return new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
+    }
+
+    /**
+     * Adds a record, or replaces it.
+     *
+     * @param record null to remove it
+     * @param held under its key until now
+     */
+    void put(Key key, byte[] recordKey, @Nullable StoredRecord record, Held held) {
+        Entry earlier = records.get(recordKey);
+        Before before =
+                earlier != null
+                        ? earlier.before()
+                        : new Before(TreeUpkeep.counted(key, held), held instanceof Held.Damaged);
+        Entry entry = new Entry(key, recordKey, record, before);
+        records.put(recordKey, entry);
+        surplus += entry.surplus() - (earlier == null ? 0 : earlier.surplus());
+        bytes += entry.sizeBytes() + (earlier == null ? OVERHEAD_BYTES : -earlier.sizeBytes());
+    }
+
+    /** Adds a key to the listing index, or removes it. */
+    void list(byte[] listingKey, boolean isListed) {
+        listing.put(listingKey, isListed ? Row.EMPTY : Row.REMOVED);
+    }
+
+    /** The changes of the side tables, to be added to. */
+    Changes changing() {
+        Changes present = changes;
+        if (present == null) {
+            present = new Changes(Group::sorted);
+            changes = present;
+        }
+        return present;
+    }
+
+    /** The changes of the side tables, or null if there are none. */
+    @Nullable Changes changes() {
+        return changes;
+    }
+
+    /** All records, by record key. */
+    Collection<Entry> entries() {
+        return records.values();
+    }
+
+    /** The rows of any table but that of the records. */
+    NavigableMap<byte[], Row> rows(Table table) {
+        if (table == Table.LISTING) {
+            return listing;
+        }
+        Changes side = changes;
+        return side == null ? Collections.emptyNavigableMap() : side.rows(table);
+    }
+
+    @Override
+    public @Nullable Held record(byte[] recordKey) {
+        Entry entry = records.get(recordKey);
+        if (entry == null) {
+            return null;
+        }
+        StoredRecord record = entry.record();
+        return record == null ? Held.Missing.MISSING : new Held.Found(record);
+    }
+
+    @Override
+    public @Nullable Row row(Table table, byte[] key) {
+        if (table != Table.RECORDS) {
+            NavigableMap<byte[], Row> rows = rows(table);
+            return rows.isEmpty() ? null : rows.get(key);
+        }
+        Held held = record(key);
+        if (held instanceof Held.Found(StoredRecord record)) {
+            Output encoded = new Output();
+            RecordCodec.encode(encoded, record);
+            return new Row(encoded.toBytes());
+        }
+        return held == null ? null : Row.REMOVED;
+    }
+
+    @Override
+    public List<Iterator<byte[]>> keys(Table table, byte[] from) {
+        NavigableMap<byte[], ?> rows = table == Table.RECORDS ? records : rows(table);
+        return rows.isEmpty() ? List.of() : List.of(rows.tailMap(from, true).keySet().iterator());
+    }
+
+    @Override
+    public SortedSet<NodeId> uncountedTargets() {
+        Changes side = changes;
+        return side == null ? Collections.emptySortedSet() : side.targets();
+    }
+
+    @Override
+    public boolean isEmpty() {
+        return records.isEmpty() && changes == null;
+    }
+
+    /** By how many records there are more than without it. Asked by the writer only. */
+    int surplus() {
+        return surplus;
+    }
+
+    /** About what it takes in memory and will take on disk. Asked by the writer only. */
+    long bytes() {
+        Changes side = changes;
+        return bytes + (side == null ? 0 : side.bytes());
+    }
+}

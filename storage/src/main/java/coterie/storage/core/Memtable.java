@@ -1,0 +1,190 @@
+package coterie.storage.core;
+
+import coterie.ring.NodeId;
+import coterie.storage.Held;
+import coterie.storage.codec.MalformedException;
+import coterie.storage.codec.RecordCodec;
+import coterie.storage.core.SortedTables.Transaction;
+import coterie.storage.table.Row;
+import coterie.storage.table.Table;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rows that are synced in the commit log, each key's last one, as the bytes that LMDB will
+ * hold.
+ */
+final class Memtable implements Overlay {
+
+    /** What a record adds to the pages that are written, beyond what it takes in memory. */
+    private static final long PAGE_SHARE_BYTES = 448;
+
+    private final Pack pack = new Pack();
+    private final PackedRows[] tables = new PackedRows[Table.values().length];
+    private volatile int size;
+    private long overwrittenBytes;
+
+    Memtable(KeyedHash hash) {
+        Arrays.setAll(tables, _ -> new PackedRows(pack, hash));
+    }
+
+    private PackedRows rows(Table table) {
+        return tables[table.ordinal()];
+    }
+
+    /** Lays the rows of an entry of the log over those that it has. */
+    void cover(ByteBuffer entry) {
+        try {
+            ShardState _ = LogEntry.decode(entry, this::put);
+        } catch (MalformedException impossible) {
+            throw new IllegalStateException(impossible);
+        }
+    }
+
+    private void put(Table table, byte[] key, @Nullable ByteBuffer value) {
+        PackedRows rows = rows(table);
+        int others = size - rows.size();
+        if (rows.put(key, value) && value != null) {
+            overwrittenBytes += value.remaining();
+        }
+        size = others + rows.size();
+    }
+
+    @Override
+    public @Nullable Held record(byte[] recordKey) {
+        return rows(Table.RECORDS).get(recordKey, Memtable::held);
+    }
+
+    private static Held held(@Nullable ByteBuffer value) {
+        try {
+            return value == null ? Held.Missing.MISSING : new Held.Found(RecordCodec.decode(value));
+        } catch (MalformedException impossible) {
+            throw new IllegalStateException(impossible);
+        }
+    }
+
+    @Override
+    public @Nullable Row row(Table table, byte[] key) {
+        return rows(table).get(key, Row::copyOf);
+    }
+
+    @Override
+    public List<Iterator<byte[]>> keys(Table table, byte[] from) {
+        return rows(table).size() == 0 ? List.of() : rows(table).order().keys(from);
+    }
+
+    @Override
+    public SortedSet<NodeId> uncountedTargets() {
+        return Collections.emptySortedSet();
+    }
+
+    /** All that is to be brought to the tables. Only once nothing is put any more. */
+    Batch batch() {
+        return new Batch();
+    }
+
+    /**
+     * The rows in the order in which they are stored: table by table, and sorted, so that
+     * neighbours share pages.
+     *
+     * <p>A damaged log may leave the tables with any first part of them. So an index gets a row
+     * before what it points to is there, and loses it afterwards; a hint goes only after the note
+     * that a comparison is owed for it; and a tombstone comes together with the row by which it is
+     * collected.
+     */
+    final class Batch {
+
+        @SuppressWarnings("ArrayRecordComponent") // compared by nobody
+        private record Run(Table table, long[] rows) {}
+
+        private final List<Run> runs = new ArrayList<>();
+
+        private Batch() {
+            add(Table.LISTING, isRemoved -> !isRemoved);
+            add(Table.RECORDS);
+            add(Table.LISTING, isRemoved -> isRemoved);
+            add(Table.CELLS);
+            add(Table.CELL_LISTING);
+            add(Table.OWED);
+            add(Table.HINT_ORDER, isRemoved -> !isRemoved);
+            add(Table.HINTS);
+            add(Table.HINT_ORDER, isRemoved -> isRemoved);
+        }
+
+        private void add(Table table) {
+            runs.add(new Run(table, rows(table).order().rows()));
+        }
+
+        private void add(Table table, Predicate<Boolean> chosen) {
+            long[] rows =
+                    Arrays.stream(rows(table).order().rows())
+                            .filter(row -> chosen.test(pack.value(newest(table, row)) == null))
+                            .toArray();
+            runs.add(new Run(table, rows));
+        }
+
+        private long newest(Table table, long row) {
+            return rows(table).find(pack.key(row));
+        }
+
+        int size() {
+            return runs.stream().mapToInt(run -> run.rows().length).sum();
+        }
+
+        /** Stores the rows from one up to another, which is left out. */
+        void store(int from, int to, Transaction transaction) {
+            int before = 0;
+            for (Run run : runs) {
+                int end = Math.min(to - before, run.rows().length);
+                for (int i = Math.max(from - before, 0); i < end; i++) {
+                    byte[] key = pack.key(run.rows()[i]);
+                    if (run.table() == Table.RECORDS) {
+                        store(Table.TOMBSTONES, key, transaction);
+                    }
+                    store(run.table(), key, transaction);
+                }
+                before += run.rows().length;
+            }
+        }
+
+        private void store(Table table, byte[] key, Transaction transaction) {
+            long row = rows(table).find(key);
+            if (row == Pack.NONE) {
+                return;
+            }
+            ByteBuffer value = pack.value(row);
+            if (value == null) {
+                transaction.remove(table, key);
+            } else {
+                transaction.put(table, key, value.array(), value.position(), value.remaining());
+            }
+        }
+    }
+
+    @Override
+    public boolean isEmpty() {
+        return size == 0;
+    }
+
+    /** How many records, cells and hints there are: the rows that may each take a page. */
+    int scatteredRows() {
+        return rows(Table.RECORDS).size() + rows(Table.CELLS).size() + rows(Table.HINTS).size();
+    }
+
+    /** About what it takes in memory. Asked by the writer only. */
+    long bytes() {
+        return pack.bytes() + (long) size * PackedRows.INDEX_BYTES;
+    }
+
+    /** About what it takes on disk, with all that was written over, which the log still holds. */
+    long writtenBytes() {
+        return bytes() + overwrittenBytes + PAGE_SHARE_BYTES * rows(Table.RECORDS).size();
+    }
+}

@@ -1,0 +1,37 @@
+package coterie.storage.table;
+
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A row of a table as it will be, once it is committed.
+ *
+ * @param value its bytes, which nobody may change, or null where it is removed
+ */
+@SuppressWarnings("ArrayRecordComponent") // compared by nobody
+public record Row(byte @Nullable [] value) {
+
+    public static final Row REMOVED = new Row(null);
+
+    /** One whose key says all. */
+    public static final Row EMPTY = new Row(new byte[0]);
+
+    /** One with a copy of what remains of a buffer; a removed one for null. */
+    public static Row copyOf(@Nullable ByteBuffer value) {
+        if (value == null) {
+            return REMOVED;
+        }
+        byte[] bytes = new byte[value.remaining()];
+        value.get(value.position(), bytes);
+        return new Row(bytes);
+    }
+
+    /** Its bytes to be read, or null where it is removed. */
+    public @Nullable ByteBuffer buffer() {
+        return value == null ? null : ByteBuffer.wrap(value);
+    }
+
+    int sizeBytes() {
+        return value == null ? 0 : value.length;
+    }
+}

@@ -1,0 +1,143 @@
+package coterie.storage.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.ring.Key;
+import coterie.ring.property.Gen;
+import coterie.ring.property.Property;
+import coterie.storage.Held;
+import coterie.storage.StoredRecord;
+import coterie.storage.codec.Output;
+import coterie.storage.table.Row;
+import coterie.storage.table.Table;
+import coterie.storage.version.Siblings;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** Groups, and a memtable that they go into by way of the log, against a sorted map. */
+final class MemtableTest {
+
+    private static final int KEYS = 256;
+    private static final int STEPS = 600;
+    private static final ShardState STATE = new ShardState(1, 1, false, 1, false, 1);
+
+    /** Notes what a batch stores. */
+    private static final class Stored implements SortedTables.Transaction {
+        private final List<String> rows = new ArrayList<>();
+
+        @Override
+        public void put(Table table, byte[] key, byte[] bytes, int from, int length) {
+            rows.add("+" + text(key));
+        }
+
+        @Override
+        public void remove(Table table, byte[] key) {
+            rows.add("-" + text(key));
+        }
+
+        @Override
+        public void clear(Table table) {
+            throw new UnsupportedOperationException();
+        }
+    }
+
+    @Test
+    void pointReadsAndWalksSeeTheSameBeforeAndAfterASync() {
+        Property.forAll(
+                20,
+                Gen.longs(),
+                seed -> {
+                    SplittableRandom random = new SplittableRandom(seed);
+                    Layers layers = new Layers(true, 0, seed);
+                    Map<String, @Nullable StoredRecord> model = new TreeMap<>();
+                    for (int step = 0; step < STEPS; step++) {
+                        String key = "k" + random.nextInt(KEYS);
+                        StoredRecord record = random.nextInt(4) == 0 ? null : record(random);
+                        put(layers, key, record);
+                        model.put(key, record);
+                        if (random.nextInt(10) == 0) {
+                            sync(layers);
+                        }
+                        if (random.nextInt(20) == 0) {
+                            check(layers, model);
+                        }
+                    }
+                    check(layers, model);
+                });
+    }
+
+    @Test
+    void aKeyIsListedBeforeItsRecordIsStoredAndUntilItHasGoneWhereverAPieceEnds() {
+        Layers layers = new Layers(false, 0, 1);
+        StoredRecord record = record(new SplittableRandom(1));
+        put(layers, "c", record);
+        put(layers, "b", record);
+        sync(layers);
+        put(layers, "b", null);
+        put(layers, "a", record);
+        sync(layers);
+        Memtable.Batch batch = layers.freeze().batch();
+
+        for (int end = 0; end <= batch.size(); end++) {
+            Stored stored = new Stored();
+            batch.store(0, end, stored);
+            assertThat(stored.rows).hasSize(end);
+            batch.store(end, batch.size(), stored);
+            assertThat(stored.rows).containsExactly("+la", "+lc", "+a", "-b", "+c", "-lb");
+        }
+    }
+
+    static void put(Layers layers, String key, @Nullable StoredRecord record) {
+        Held above = layers.synced().under(layers.unsynced()).get(bytes(key));
+        Held held = above == null ? Held.Missing.MISSING : above;
+        layers.apply(() -> {
+            layers.unsynced().list(bytes("l" + key), record != null);
+            layers.unsynced().put(Key.of("b", bytes(key)), bytes(key), record, held);
+        });
+    }
+
+    static void sync(Layers layers) {
+        layers.seal(LogEntry.encode(new Output(), layers.unsynced(), STATE), () -> {});
+    }
+
+    private static void check(Layers layers, Map<String, @Nullable StoredRecord> model) {
+        Above above = layers.visible();
+        List<String> walked = new ArrayList<>();
+        above.keys(Table.RECORDS, bytes("k")).forEachRemaining(key -> walked.add(text(key)));
+        assertThat(walked).containsExactlyElementsOf(model.keySet());
+        int live = 0;
+        for (Map.Entry<String, @Nullable StoredRecord> one : model.entrySet()) {
+            StoredRecord record = one.getValue();
+            Held expected = record == null ? Held.Missing.MISSING : new Held.Found(record);
+            assertThat(above.get(bytes(one.getKey()))).isEqualTo(expected);
+            assertThat(isThere(above.row(Table.RECORDS, bytes(one.getKey()))))
+                    .isEqualTo(isThere(above.row(Table.LISTING, bytes("l" + one.getKey()))))
+                    .isEqualTo(record != null);
+            live += record == null ? 0 : 1;
+        }
+        assertThat(layers.records()).isEqualTo(live);
+        assertThat(above.get(bytes("neither"))).isNull();
+    }
+
+    private static boolean isThere(@Nullable Row row) {
+        return row != null && row.value() != null;
+    }
+
+    private static StoredRecord record(SplittableRandom random) {
+        return new StoredRecord(Siblings.NONE, random.nextInt(1, 10), null, true);
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(StandardCharsets.US_ASCII);
+    }
+
+    private static String text(byte[] bytes) {
+        return new String(bytes, StandardCharsets.US_ASCII);
+    }
+}
