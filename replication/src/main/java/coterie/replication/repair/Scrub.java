@@ -4,6 +4,7 @@ import coterie.replication.replica.Completeness;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
+import coterie.ring.HashRange;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.storage.Scan;
@@ -14,11 +15,17 @@ import org.jspecify.annotations.Nullable;
  * Reads every record from time to time, slowly, so that damage is found while the other replicas
  * still have what was damaged, and has each record that failed its checksum, or is still in doubt
  * since it did, repaired from them.
+ *
+ * <p>While clients keep the shard busy it goes only as fast as a pass in a day needs, since it
+ * takes the disk and the page cache from them where the store is larger than the memory.
  */
 public final class Scrub {
 
     /** How much it reads in a second at the most. */
     static final long BYTES_PER_SECOND = 4L << 20;
+
+    /** How much it reads in a second at the least, where the budget allows it. */
+    static final long LEAST_BYTES_PER_SECOND = 128L << 10;
 
     /** From the end of one pass to the beginning of the next: a day. */
     static final long PAUSE_NANOS = 86_400_000_000_000L;
@@ -88,12 +95,32 @@ public final class Scrub {
                         status.passes(),
                         status.records() + page.entries().size(),
                         status.damaged() + damaged);
+        HashRange range = shard.rings().reads().partitioner().range(partitions.get(partition));
+        double share = share(range, position, page.resumeAfter()) / partitions.size();
         position = page.resumeAfter();
         partition += position == null ? 1 : 0;
         long bytes = BackgroundBudget.costBytes(page);
-        long pace = bytes * SECOND_NANOS / BYTES_PER_SECOND;
+        long pace = paceNanos(bytes, shard.budget().isBusy() ? share : 0);
         long wait = Math.max(pace, shard.budget().spend(bytes));
         shard.environment().after(wait, this::step);
+    }
+
+    /**
+     * The share of a partition's records that lies between two keys, or from its beginning, or to
+     * its end. Records stand in the order of their hashes, which spread evenly.
+     */
+    static double share(HashRange range, @Nullable Key from, @Nullable Key to) {
+        long first = from == null ? range.first() : from.hash();
+        long last = to == null ? range.last() : to.hash();
+        return (double) ((last - first) >>> 1) / ((range.last() - range.first()) >>> 1);
+    }
+
+    /** How long a step of so many bytes is to take that may have this share of a day. */
+    static long paceNanos(long bytes, double share) {
+        return Math.clamp(
+                (long) (share * PAUSE_NANOS),
+                bytes * SECOND_NANOS / BYTES_PER_SECOND,
+                bytes * SECOND_NANOS / LEAST_BYTES_PER_SECOND);
     }
 
     /** How far it has come; from any thread. */

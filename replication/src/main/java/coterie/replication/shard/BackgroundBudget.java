@@ -38,6 +38,11 @@ public final class BackgroundBudget {
 
     static final long STEP_BYTES_PER_SECOND = 4L << 20;
 
+    /**
+     * Writes that have to wait do so for this long, and then share messages, wake-ups and syncs.
+     */
+    static final long LEAST_WAIT_NANOS = 100_000_000L;
+
     /** About what a record costs to read besides its values. */
     private static final long ENTRY_BYTES = 128;
 
@@ -62,6 +67,7 @@ public final class BackgroundBudget {
     private final long floor;
     private final int[] requests = new int[BUCKETS];
     private int requestCount;
+    private boolean isBusy;
     private double calmNanos = Double.MAX_VALUE;
     private volatile double bytesPerSecond;
     private double tokens;
@@ -94,7 +100,8 @@ public final class BackgroundBudget {
      * @return as {@link #spend}
      */
     public long spendOnWrite(long bytes) {
-        return spend(isFixed ? bytes : bytes + WRITE_BYTES);
+        long waitNanos = spend(isFixed ? bytes : bytes + WRITE_BYTES);
+        return waitNanos == 0 ? 0 : Math.max(LEAST_WAIT_NANOS, waitNanos);
     }
 
     /**
@@ -123,6 +130,12 @@ public final class BackgroundBudget {
         return bytes;
     }
 
+    /** Whether clients have lately left the shard no processor time to spare. */
+    public boolean isBusy() {
+        judge();
+        return isBusy;
+    }
+
     /** The rate; from any thread. */
     public long bytesPerSecond() {
         return (long) bytesPerSecond;
@@ -131,11 +144,19 @@ public final class BackgroundBudget {
     private void judge() {
         long now = environment.nanos();
         long judged = now - judgedNanos;
-        if (isFixed || judged < SECOND_NANOS) {
+        if (judged < SECOND_NANOS) {
             return;
         }
         judgedNanos = now;
-        boolean isBusy = (double) requestCount * SECOND_NANOS / judged >= BUSY_REQUESTS_PER_SECOND;
+        isBusy = (double) requestCount * SECOND_NANOS / judged >= BUSY_REQUESTS_PER_SECOND;
+        if (!isFixed) {
+            adapt();
+        }
+        Arrays.fill(requests, 0);
+        requestCount = 0;
+    }
+
+    private void adapt() {
         boolean disturbed = false;
         if (requestCount >= FEWEST_REQUESTS) {
             double p99 = percentile();
@@ -145,8 +166,6 @@ public final class BackgroundBudget {
         double eased = Math.min(CEILING_BYTES_PER_SECOND, bytesPerSecond + STEP_BYTES_PER_SECOND);
         double wanted = disturbed ? bytesPerSecond / 2 : eased;
         bytesPerSecond = isBusy ? (double) floor : Math.max((double) floor, wanted);
-        Arrays.fill(requests, 0);
-        requestCount = 0;
     }
 
     private double percentile() {

@@ -28,6 +28,20 @@ class BackgroundBudgetTest {
     }
 
     @Test
+    void smallWritesGoInBurstsAtTheSameRate() {
+        BackgroundBudget budget = new BackgroundBudget(clock, 1_000, 1);
+        int waits = 0;
+        for (int i = 0; i < 10_000; i++) {
+            long wait = budget.spendOnWrite(1);
+            waits += wait > 0 ? 1 : 0;
+            clock.nanos += wait;
+        }
+        assertThat(waits).isBetween(99, 101);
+        assertThat(clock.nanos)
+                .isBetween(10 * SECOND, 10 * SECOND + BackgroundBudget.LEAST_WAIT_NANOS);
+    }
+
+    @Test
     void whatIsNotSpentIsSavedForASecondAtMost() {
         BackgroundBudget budget = new BackgroundBudget(clock, 1_000, 1);
         clock.nanos += 60 * SECOND;
@@ -84,7 +98,9 @@ class BackgroundBudgetTest {
         second(budget, 2 * MILLIS, BackgroundBudget.BUSY_REQUESTS_PER_SECOND);
         long floor = BackgroundBudget.NODE_FLOOR_BYTES_PER_SECOND / 2;
         assertThat(budget.bytesPerSecond()).isEqualTo(floor);
+        assertThat(budget.isBusy()).isTrue();
         second(budget, 2 * MILLIS);
+        assertThat(budget.isBusy()).isFalse();
         assertThat(budget.bytesPerSecond())
                 .isEqualTo(floor + BackgroundBudget.STEP_BYTES_PER_SECOND);
     }
