@@ -46,6 +46,13 @@ public final class KeyCodec {
         encodeName(out, key.bucket(), key.bytes());
     }
 
+    /** The key in the listing index of the record that has this key: the same without its hash. */
+    public static byte[] listingKeyOf(byte[] recordKey) {
+        byte[] listingKey = Arrays.copyOfRange(recordKey, Long.BYTES, recordKey.length);
+        System.arraycopy(recordKey, 0, listingKey, 0, Short.BYTES);
+        return listingKey;
+    }
+
     /**
      * Writes the key of an entry in the listing index; an empty key stands before all of the
      * bucket.

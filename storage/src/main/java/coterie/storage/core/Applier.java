@@ -15,7 +15,6 @@ import coterie.storage.Update;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.UpdateOutcome.Cause;
 import coterie.storage.codec.KeyCodec;
-import coterie.storage.codec.Output;
 import coterie.storage.core.UpdateQueue.Pending;
 import coterie.storage.core.UpdateQueue.PendingCells;
 import coterie.storage.core.UpdateQueue.PendingOwed;
@@ -39,7 +38,6 @@ final class Applier {
     private final StorageSettings settings;
     private final Host host;
     private final LongAdder diverged = new LongAdder();
-    private final Output keyOutput = new Output(KeyCodec.MAX_BYTES);
     private Group group = new Group();
     private Above above = Above.NOTHING;
     private Ledger ledger = Ledger.EMPTY;
@@ -215,7 +213,7 @@ final class Applier {
     }
 
     private void remove(Key key, byte[] recordKey, Held held, ReadView snapshot) {
-        group.list(listingKey(key), false);
+        group.list(KeyCodec.listingKeyOf(recordKey), false);
         group.put(key, recordKey, null, held);
         side(snapshot).unlist(recordKey);
     }
@@ -229,7 +227,7 @@ final class Applier {
     private void put(Key key, byte[] recordKey, StoredRecord record, Held held, ReadView snapshot) {
         // A listing shows whatever a point read has found, so the record comes last.
         if (!(held instanceof Held.Found)) {
-            group.list(listingKey(key), true);
+            group.list(KeyCodec.listingKeyOf(recordKey), true);
         }
         group.put(key, recordKey, record, held);
         if (Collect.awaits(record, settings.keptIdle())) {
@@ -239,12 +237,6 @@ final class Applier {
                         && Collect.awaits(before, settings.keptIdle()))) {
             side(snapshot).unlist(recordKey);
         }
-    }
-
-    private byte[] listingKey(Key key) {
-        keyOutput.clear();
-        KeyCodec.encodeListingKey(keyOutput, partitioner.of(key), key.bucket(), key.bytes());
-        return keyOutput.toBytes();
     }
 
     /** Merges refused because replicas disagreed under the same context. */

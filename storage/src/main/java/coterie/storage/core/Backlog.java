@@ -24,8 +24,8 @@ final class Backlog {
     static final int MOST_ROWS = 1 << 17;
 
     /**
-     * So long may a record stay in the log alone for each step of memory, or a large memory would
-     * never fill.
+     * So long may a record wait for its batch to begin for each step of memory, or a large memory
+     * would never fill.
      */
     static final long AGE_STEP_NANOS = 5_000_000_000L;
 

@@ -16,12 +16,15 @@ final class Dots implements DotSource {
     private boolean isInherited;
     private long sequence;
 
-    Dots(ShardState found, RandomGenerator random) {
+    /**
+     * @param run the random number of this start, which the log's entries bear
+     */
+    Dots(ShardState found, long run, RandomGenerator random) {
         this.incarnation = found.incarnation();
         this.sequence = found.sequence();
         this.state = found;
         this.random = random;
-        this.run = random.nextLong();
+        this.run = run;
         if (found.clean()) {
             isInherited = true;
         } else {
@@ -40,11 +43,6 @@ final class Dots implements DotSource {
             renew();
         }
         isInherited = false;
-    }
-
-    /** The random number of this start, which the log's entries bear. */
-    long run() {
-        return run;
     }
 
     @Override

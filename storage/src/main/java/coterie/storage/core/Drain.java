@@ -30,7 +30,7 @@ final class Drain {
      */
     static final int PIECE_ROWS = 128;
 
-    private static final int PAGE_BYTES = 4 << 10;
+    static final int PAGE_BYTES = 4 << 10;
 
     /**
      * How many times as fast as the next batch fills or ages the pieces go, so that the writer

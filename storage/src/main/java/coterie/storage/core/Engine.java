@@ -91,23 +91,22 @@ public final class Engine implements StorageEngine {
         this.disk = disk;
         this.tables = tables;
         this.log = log;
+        long run = host.random().nextLong();
+        KeyedHash hash = new KeyedHash(run);
+        long memoryBytes = settings.overlayBytes();
         ShardState found =
-                new Recovery(tables, log, disk.space(), partitioner, host.log()).recover();
-        dots = new Dots(found, host.random());
+                new Recovery(tables, log, disk.space(), partitioner, memoryBytes, hash, host.log())
+                        .recover();
+        dots = new Dots(found, run, host.random());
         ShardTrees trees = ShardTrees.load(tables, partitioner, found, host);
         ShardState opened = dots.next(false, null);
         tables.begin(opened);
         dots.committed(opened);
-        log.begin(dots.run());
-        layers =
-                new Layers(
-                        settings.durability() == Durability.ASYNC,
-                        tables.fill(Reader.WRITER).records(),
-                        dots.run());
+        log.begin(run);
+        long records = tables.fill(Reader.WRITER).records();
+        layers = new Layers(settings.durability() == Durability.ASYNC, records, hash);
         room = new Room(tables, disk.space(), settings.map().maxBytes(), host);
-        drain =
-                new Drain(
-                        tables, log, layers, room, host, opened.commits(), settings.overlayBytes());
+        drain = new Drain(tables, log, layers, room, host, opened.commits(), memoryBytes);
         groups = new GroupCommit(tables, log, layers, drain, dots, trees, host);
         applier = new Applier(tables, dots, partitioner, settings, host);
         queue = new UpdateQueue(settings.queue(), host::wakeWriterSoon);

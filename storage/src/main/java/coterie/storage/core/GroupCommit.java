@@ -110,7 +110,7 @@ final class GroupCommit {
             tables.end(state, trees.rows(state.commits()));
         } catch (IOException e) {
             host.log().log(System.Logger.Level.WARNING, "the trees could not be stored", e);
-            tables.commit(_ -> {}, state);
+            tables.commitState(state);
         }
     }
 

@@ -17,6 +17,9 @@ final class KeyedHash {
     private final long start;
     private final long factor;
 
+    /**
+     * @param secret which no client can know; a backup holds it, but only admins get one
+     */
     KeyedHash(long secret) {
         SplittableRandom random = new SplittableRandom(secret);
         this.start = random.nextLong();

@@ -31,12 +31,11 @@ final class Layers {
     /**
      * @param unsyncedShows whether readers see what a crash may take back: in async durability
      * @param records how many LMDB holds
-     * @param secret which no client can know
      */
-    Layers(boolean unsyncedShows, long records, long secret) {
+    Layers(boolean unsyncedShows, long records, KeyedHash hash) {
         this.unsyncedShows = unsyncedShows;
         this.syncedRecords = records;
-        this.hash = new KeyedHash(secret);
+        this.hash = hash;
         this.active = new Memtable(hash);
         publish();
     }
@@ -160,9 +159,7 @@ final class Layers {
      */
     long bytes() {
         Memtable present = frozen;
-        return unsynced.bytes()
-                + active.writtenBytes()
-                + (present == null ? 0 : present.writtenBytes());
+        return unsynced.bytes() + active.diskBytes() + (present == null ? 0 : present.diskBytes());
     }
 
     private void locked(Runnable change) {

@@ -2,6 +2,7 @@ package coterie.storage.core;
 
 import coterie.ring.NodeId;
 import coterie.storage.Held;
+import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.core.SortedTables.Transaction;
@@ -28,7 +29,7 @@ final class Memtable implements Overlay {
 
     private final Pack pack = new Pack();
     private final PackedRows[] tables = new PackedRows[Table.values().length];
-    private volatile int size;
+    private volatile boolean isEmpty = true;
     private long overwrittenBytes;
 
     Memtable(KeyedHash hash) {
@@ -36,11 +37,12 @@ final class Memtable implements Overlay {
     }
 
     private PackedRows rows(Table table) {
-        return tables[table.ordinal()];
+        return tables[table.number()];
     }
 
     /** Lays the rows of an entry of the log over those that it has. */
     void cover(ByteBuffer entry) {
+        isEmpty = false;
         try {
             ShardState _ = LogEntry.decode(entry, this::put);
         } catch (MalformedException impossible) {
@@ -48,13 +50,15 @@ final class Memtable implements Overlay {
         }
     }
 
-    private void put(Table table, byte[] key, @Nullable ByteBuffer value) {
-        PackedRows rows = rows(table);
-        int others = size - rows.size();
-        if (rows.put(key, value) && value != null) {
+    /**
+     * Keeps a copy of a row.
+     *
+     * @param value null where it is removed
+     */
+    void put(Table table, byte[] key, @Nullable ByteBuffer value) {
+        if (rows(table).put(key, value) && value != null) {
             overwrittenBytes += value.remaining();
         }
-        size = others + rows.size();
     }
 
     @Override
@@ -94,10 +98,10 @@ final class Memtable implements Overlay {
      * The rows in the order in which they are stored: table by table, and sorted, so that
      * neighbours share pages.
      *
-     * <p>A damaged log may leave the tables with any first part of them. So an index gets a row
-     * before what it points to is there, and loses it afterwards; a hint goes only after the note
-     * that a comparison is owed for it; and a tombstone comes together with the row by which it is
-     * collected.
+     * <p>A damaged log may leave the tables with any first part of them. So a key is listed before
+     * its record is there, and until it goes; a tombstone comes together with the row by which it
+     * is collected; a hint has its place in the order for as long as it is there, and goes only
+     * after the note that a comparison is owed for it.
      */
     final class Batch {
 
@@ -109,7 +113,6 @@ final class Memtable implements Overlay {
         private Batch() {
             add(Table.LISTING, isRemoved -> !isRemoved);
             add(Table.RECORDS);
-            add(Table.LISTING, isRemoved -> isRemoved);
             add(Table.CELLS);
             add(Table.CELL_LISTING);
             add(Table.OWED);
@@ -146,11 +149,18 @@ final class Memtable implements Overlay {
                 for (int i = Math.max(from - before, 0); i < end; i++) {
                     byte[] key = pack.key(run.rows()[i]);
                     if (run.table() == Table.RECORDS) {
-                        store(Table.TOMBSTONES, key, transaction);
+                        storeWithRecord(key, transaction);
                     }
                     store(run.table(), key, transaction);
                 }
                 before += run.rows().length;
+            }
+        }
+
+        private void storeWithRecord(byte[] recordKey, Transaction transaction) {
+            store(Table.TOMBSTONES, recordKey, transaction);
+            if (pack.value(rows(Table.RECORDS).find(recordKey)) == null) {
+                transaction.remove(Table.LISTING, KeyCodec.listingKeyOf(recordKey));
             }
         }
 
@@ -163,14 +173,20 @@ final class Memtable implements Overlay {
             if (value == null) {
                 transaction.remove(table, key);
             } else {
-                transaction.put(table, key, value.array(), value.position(), value.remaining());
+                transaction.put(
+                        table,
+                        key,
+                        value.array(),
+                        value.arrayOffset() + value.position(),
+                        value.remaining());
             }
         }
     }
 
+    /** Whether it has taken no entry. One without rows has a state, which the tables must get. */
     @Override
     public boolean isEmpty() {
-        return size == 0;
+        return isEmpty;
     }
 
     /** How many records, cells and hints there are: the rows that may each take a page. */
@@ -180,11 +196,20 @@ final class Memtable implements Overlay {
 
     /** About what it takes in memory. Asked by the writer only. */
     long bytes() {
-        return pack.bytes() + (long) size * PackedRows.INDEX_BYTES;
+        long rows = 0;
+        for (PackedRows table : tables) {
+            rows += table.size();
+        }
+        return pack.bytes() + rows * PackedRows.INDEX_BYTES;
     }
 
-    /** About what it takes on disk, with all that was written over, which the log still holds. */
+    /** The same with all that was written over, which the log still holds. */
     long writtenBytes() {
-        return bytes() + overwrittenBytes + PAGE_SHARE_BYTES * rows(Table.RECORDS).size();
+        return bytes() + overwrittenBytes;
+    }
+
+    /** About what it takes on disk. */
+    long diskBytes() {
+        return writtenBytes() + PAGE_SHARE_BYTES * rows(Table.RECORDS).size();
     }
 }

@@ -5,22 +5,16 @@ import coterie.storage.codec.MalformedException;
 import coterie.storage.log.CommitLog;
 import coterie.storage.log.Tail;
 import coterie.storage.table.CellRows;
-import coterie.storage.table.Row;
 import coterie.storage.table.SideReader;
 import coterie.storage.table.Table;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.util.Arrays;
-import java.util.EnumMap;
-import java.util.Map;
-import java.util.NavigableMap;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Brings into the tables what the commit log holds beyond it, when a shard is opened. The log's
  * rows are whole states of their keys, so that to bring one twice does no harm: a crash meanwhile
- * costs nothing but the work.
+ * costs nothing but the work. They gather in a memtable as they did the first time, so that a page
+ * is written once for all of its keys' updates.
  *
  * <p>What was acknowledged and cannot be read is damage. The shard goes on with all that can be,
  * and as one that may have forgotten what it held, until the other replicas have been asked. It
@@ -28,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Recovery {
 
-    /** The bytes of rows after which they are committed. */
+    /** About the most that one transaction writes, so that a disk with little room takes it. */
     static final long MAX_BATCH_BYTES = 16L << 20;
 
     private final Tables tables;
@@ -36,26 +30,32 @@ final class Recovery {
     private final Space space;
     private final Partitioner partitioner;
     private final System.Logger reports;
-    private final Map<Table, NavigableMap<byte[], byte @Nullable []>> rows =
-            new EnumMap<>(Table.class);
-    private long bytes;
+    private final long memoryBytes;
+    private final KeyedHash hash;
+    private Memtable rows;
 
     /**
      * Opens nothing yet.
      *
      * @param space whose reserve is given up where the disk is too full for what the log holds
+     * @param memoryBytes how much may gather before it goes into the tables
      */
     Recovery(
             Tables tables,
             CommitLog log,
             Space space,
             Partitioner partitioner,
+            long memoryBytes,
+            KeyedHash hash,
             System.Logger reports) {
         this.tables = tables;
         this.log = log;
         this.space = space;
         this.partitioner = partitioner;
         this.reports = reports;
+        this.memoryBytes = memoryBytes;
+        this.hash = hash;
+        this.rows = new Memtable(hash);
     }
 
     /**
@@ -73,7 +73,7 @@ final class Recovery {
         if (stored != null && last != null) {
             return last;
         }
-        return hasCells() ? commit(anew(last), true) : anew(last);
+        return hasCells() ? commit(last, anew(last), true) : anew(last);
     }
 
     private boolean hasCells() {
@@ -103,14 +103,14 @@ final class Recovery {
         boolean damaged = tail.isDamaged();
         for (long number : tail.numbers()) {
             try {
-                last = LogEntry.decode(tail.read(number), this::take);
+                last = LogEntry.decode(tail.read(number), rows::put);
             } catch (MalformedException e) {
                 reports.log(System.Logger.Level.ERROR, "entry " + number + " of the log", e);
                 damaged = true;
             }
-            if (last != null && bytes >= MAX_BATCH_BYTES) {
+            if (last != null && rows.bytes() >= memoryBytes) {
                 // The state stays before the damage, so that it is found again after a crash.
-                commit(damaged && stored != null ? stored : last, damaged || stored == null);
+                commit(last, damaged && stored != null ? stored : last, damaged || stored == null);
             }
         }
         // The last entry may have been cut short by the crash, unless a drain had begun with it.
@@ -128,31 +128,44 @@ final class Recovery {
         reports.log(
                 System.Logger.Level.INFO,
                 tail.numbers().size() + " groups of updates were brought in from the commit log");
-        return commit(damaged ? anew(last) : last, damaged || stored == null);
+        return commit(last, damaged ? anew(last) : last, damaged || stored == null);
     }
 
-    private void take(Table table, byte[] key, @Nullable ByteBuffer logged) {
-        byte[] value = Row.copyOf(logged).value();
-        rows.computeIfAbsent(table, _ -> new TreeMap<>(Arrays::compareUnsigned)).put(key, value);
-        bytes += key.length + (value == null ? 0 : value.length);
-    }
-
-    private ShardState commit(ShardState state, boolean damaged) throws IOException {
-        ShardState stored = damaged ? state.asStartedEmpty() : state;
+    /**
+     * Stores what has gathered, and then a state.
+     *
+     * @param last the state after the last entry that has gathered, or null if there was none
+     */
+    private ShardState commit(@Nullable ShardState last, ShardState state, boolean damaged)
+            throws IOException {
         if (damaged) {
-            partitioner.all().forEach(one -> take(Table.CELLS, CellRows.ownKey(one), null));
+            partitioner.all().forEach(one -> rows.put(Table.CELLS, CellRows.ownKey(one), null));
         }
+        Memtable.Batch batch = rows.batch();
+        long unfinished = Math.max(tables.readUnfinished(), last == null ? 0 : last.commits());
+        long pieces = 1 + (rows.bytes() + (long) Drain.PAGE_BYTES * batch.size()) / MAX_BATCH_BYTES;
+        int pieceRows = (int) Math.ceilDiv(batch.size(), pieces);
+        for (int stored = 0; stored < batch.size(); stored += pieceRows) {
+            int from = stored;
+            withReserve(() ->
+                    tables.commitPiece(
+                            into -> batch.store(from, from + pieceRows, into), unfinished));
+        }
+        ShardState stored = damaged ? state.asStartedEmpty() : state;
+        withReserve(() -> tables.commitState(stored));
+        rows = new Memtable(hash);
+        return stored;
+    }
+
+    private void withReserve(Host.Work commit) throws IOException {
         try {
-            tables.commit(rows, stored);
+            commit.run();
         } catch (IOException e) {
             if (!space.isNoSpace(e)) {
                 throw e;
             }
             space.releaseReserve();
-            tables.commit(rows, stored);
+            commit.run();
         }
-        rows.clear();
-        bytes = 0;
-        return stored;
     }
 }

@@ -8,8 +8,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.Map;
-import java.util.NavigableMap;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.LongAdder;
@@ -139,18 +137,9 @@ final class Tables {
         }
     }
 
-    /**
-     * Stores rows that a log has kept, and state.
-     *
-     * @param rows null where one is removed
-     */
-    void commit(Map<Table, NavigableMap<byte[], byte @Nullable []>> rows, ShardState state)
-            throws IOException {
-        write(
-                state,
-                transaction ->
-                        rows.forEach((table, all) ->
-                                all.forEach((key, row) -> put(transaction, table, key, row))));
+    /** Stores a state alone. What a start must find in the log stays as it is noted. */
+    void commitState(ShardState state) throws IOException {
+        write(state, _ -> {});
     }
 
     private void write(ShardState state, Consumer<Transaction> changes) throws IOException {

@@ -16,7 +16,8 @@ class BacklogTest {
     private static final int TIMES = 100;
 
     private final Backlog backlog =
-            new Backlog(new Layers(false, 0, 1), MEMORY_BYTES, new SplittableRandom(1));
+            new Backlog(
+                    new Layers(false, 0, new KeyedHash(1)), MEMORY_BYTES, new SplittableRandom(1));
 
     /** How long a log must be until LMDB takes over, with nothing in memory and no time passed. */
     private long drawn() {
@@ -48,7 +49,10 @@ class BacklogTest {
     @CsvSource({"16, 5", "64, 20", "256, 60"})
     void moreMemoryMayTakeLongerToFill(long mebibytes, long seconds) {
         Backlog larger =
-                new Backlog(new Layers(false, 0, 1), mebibytes << 20, new SplittableRandom(1));
+                new Backlog(
+                        new Layers(false, 0, new KeyedHash(1)),
+                        mebibytes << 20,
+                        new SplittableRandom(1));
         long age = TimeUnit.SECONDS.toNanos(seconds);
         larger.grows(0);
 
@@ -59,7 +63,7 @@ class BacklogTest {
 
     @Test
     void manySmallRowsFillItWhateverTheMemory() {
-        Layers layers = new Layers(false, 0, 1);
+        Layers layers = new Layers(false, 0, new KeyedHash(1));
         Backlog large = new Backlog(layers, 1L << 30, new SplittableRandom(1));
         for (int row = 0; row < Backlog.MOST_ROWS; row++) {
             assertThat(large.isFull()).isFalse();

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.storage.CoordinatedWrite;
 import coterie.storage.EngineHarness;
 import coterie.storage.EngineProbe;
+import coterie.storage.OwedChange;
 import coterie.storage.SiblingLimits;
 import coterie.storage.table.Table;
 import coterie.storage.version.Content;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -77,5 +79,18 @@ class DrainPaceTest {
         shard.shut();
 
         assertThat(ageUntil(KEYS)).isLessThan(.002);
+    }
+
+    @Test
+    void aGroupThatChangedNoRowIsTakenOverToo() {
+        shard.restart();
+        durable = 0;
+        shard.engine().change(new OwedChange.AcknowledgeStart(List.of()), () -> durable++);
+        shard.runUntil(() -> durable == 1);
+
+        try (Engine.Flush flush = ((Engine) shard.engine()).flush()) {
+            assertThat(flush.isDone()).isFalse();
+            shard.runUntil(flush::isDone);
+        }
     }
 }

@@ -269,6 +269,8 @@ class DrainTest {
                         CommitLog.open(disk.log()),
                         disk.space(),
                         EngineHarness.PARTITIONER,
+                        1 << 20,
+                        new KeyedHash(1),
                         log)
                 .recover();
     }

@@ -7,6 +7,7 @@ import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
 import coterie.storage.Held;
 import coterie.storage.StoredRecord;
+import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.Output;
 import coterie.storage.table.Row;
 import coterie.storage.table.Table;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Test;
 final class MemtableTest {
 
     private static final int KEYS = 256;
+    private static final String START = "pphhhhhhhh";
     private static final int STEPS = 600;
     private static final ShardState STATE = new ShardState(1, 1, false, 1, false, 1);
 
@@ -31,14 +33,18 @@ final class MemtableTest {
     private static final class Stored implements SortedTables.Transaction {
         private final List<String> rows = new ArrayList<>();
 
+        private static String name(Table table, byte[] key) {
+            return (table == Table.LISTING ? "l" : "") + (char) key[key.length - 1];
+        }
+
         @Override
         public void put(Table table, byte[] key, byte[] bytes, int from, int length) {
-            rows.add("+" + text(key));
+            rows.add("+" + name(table, key));
         }
 
         @Override
         public void remove(Table table, byte[] key) {
-            rows.add("-" + text(key));
+            rows.add("-" + name(table, key));
         }
 
         @Override
@@ -54,7 +60,7 @@ final class MemtableTest {
                 Gen.longs(),
                 seed -> {
                     SplittableRandom random = new SplittableRandom(seed);
-                    Layers layers = new Layers(true, 0, seed);
+                    Layers layers = new Layers(true, 0, new KeyedHash(seed));
                     Map<String, @Nullable StoredRecord> model = new TreeMap<>();
                     for (int step = 0; step < STEPS; step++) {
                         String key = "k" + random.nextInt(KEYS);
@@ -74,7 +80,7 @@ final class MemtableTest {
 
     @Test
     void aKeyIsListedBeforeItsRecordIsStoredAndUntilItHasGoneWhereverAPieceEnds() {
-        Layers layers = new Layers(false, 0, 1);
+        Layers layers = new Layers(false, 0, new KeyedHash(1));
         StoredRecord record = record(new SplittableRandom(1));
         put(layers, "c", record);
         put(layers, "b", record);
@@ -87,9 +93,9 @@ final class MemtableTest {
         for (int end = 0; end <= batch.size(); end++) {
             Stored stored = new Stored();
             batch.store(0, end, stored);
-            assertThat(stored.rows).hasSize(end);
+            assertThat(stored.rows.contains("-b")).isEqualTo(stored.rows.contains("-lb"));
             batch.store(end, batch.size(), stored);
-            assertThat(stored.rows).containsExactly("+la", "+lc", "+a", "-b", "+c", "-lb");
+            assertThat(stored.rows).containsExactly("+la", "+lc", "+a", "-lb", "-b", "+c");
         }
     }
 
@@ -97,7 +103,7 @@ final class MemtableTest {
         Held above = layers.synced().under(layers.unsynced()).get(bytes(key));
         Held held = above == null ? Held.Missing.MISSING : above;
         layers.apply(() -> {
-            layers.unsynced().list(bytes("l" + key), record != null);
+            layers.unsynced().list(KeyCodec.listingKeyOf(bytes(key)), record != null);
             layers.unsynced().put(Key.of("b", bytes(key)), bytes(key), record, held);
         });
     }
@@ -117,7 +123,11 @@ final class MemtableTest {
             Held expected = record == null ? Held.Missing.MISSING : new Held.Found(record);
             assertThat(above.get(bytes(one.getKey()))).isEqualTo(expected);
             assertThat(isThere(above.row(Table.RECORDS, bytes(one.getKey()))))
-                    .isEqualTo(isThere(above.row(Table.LISTING, bytes("l" + one.getKey()))))
+                    .isEqualTo(
+                            isThere(
+                                    above.row(
+                                            Table.LISTING,
+                                            KeyCodec.listingKeyOf(bytes(one.getKey())))))
                     .isEqualTo(record != null);
             live += record == null ? 0 : 1;
         }
@@ -133,11 +143,14 @@ final class MemtableTest {
         return new StoredRecord(Siblings.NONE, random.nextInt(1, 10), null, true);
     }
 
+    /**
+     * As a record's key, but with one hash for all, so that they stand in the order of the texts.
+     */
     private static byte[] bytes(String text) {
-        return text.getBytes(StandardCharsets.US_ASCII);
+        return (START + text).getBytes(StandardCharsets.US_ASCII);
     }
 
     private static String text(byte[] bytes) {
-        return new String(bytes, StandardCharsets.US_ASCII);
+        return new String(bytes, StandardCharsets.US_ASCII).substring(START.length());
     }
 }

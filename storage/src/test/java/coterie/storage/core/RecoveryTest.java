@@ -1,0 +1,146 @@
+package coterie.storage.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import coterie.storage.CoordinatedWrite;
+import coterie.storage.EngineHarness;
+import coterie.storage.EngineProbe;
+import coterie.storage.OwedChange;
+import coterie.storage.log.CommitLog;
+import coterie.storage.log.Segment;
+import coterie.storage.table.Table;
+import coterie.storage.version.Content;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A start after a crash that takes several transactions, and may be cut short itself. */
+class RecoveryTest {
+    private static final int KEYS = 4_000;
+    private static final int ROUNDS = 3;
+    private static final long MEMORY_BYTES = 16 << 20;
+
+    private final SimulatedHarness shard =
+            new SimulatedHarness(
+                    new EngineHarness.Bounds(KEYS, 1L << 30, 0), Durability.SYNC, MEMORY_BYTES, 1);
+    private int durable;
+    private int commits;
+
+    /** Tables that take so many commits, and then fail. */
+    private final class Mortal implements SortedTables {
+        private final SortedTables tables;
+        private final int mostCommits;
+
+        Mortal(SortedTables tables, int mostCommits) {
+            this.tables = tables;
+            this.mostCommits = mostCommits;
+        }
+
+        @Override
+        public void commit(Consumer<Transaction> changes) throws IOException {
+            if (commits == mostCommits) {
+                throw new IOException("the process has ended");
+            }
+            commits++;
+            tables.commit(changes);
+        }
+
+        @Override
+        public View view(Reader reader) {
+            return tables.view(reader);
+        }
+
+        @Override
+        public Fill fill(Reader reader) {
+            return tables.fill(reader);
+        }
+
+        @Override
+        public long endBytes() {
+            return tables.endBytes();
+        }
+
+        @Override
+        public long mapBytes() {
+            return tables.mapBytes();
+        }
+
+        @Override
+        public void close() {
+            tables.close();
+        }
+    }
+
+    @BeforeEach
+    void writeEachKeySeveralTimesIntoTheLogAlone() {
+        shard.engine().change(new OwedChange.AcknowledgeStart(List.of()), () -> {});
+        shard.restart();
+        for (int round = 0; round < ROUNDS; round++) {
+            durable = 0;
+            for (int i = 0; i < KEYS; i++) {
+                Content value = new Content("a/b", new byte[1]);
+                shard.engine()
+                        .update(
+                                EngineProbe.key("k" + i),
+                                new CoordinatedWrite(null, value, 0, 3, EngineProbe.LIMITS),
+                                _ -> durable++);
+            }
+            shard.runUntil(() -> durable == KEYS);
+        }
+        assertThat(shard.disk().table(Table.RECORDS)).isEmpty();
+    }
+
+    private Engine.Disk disk() {
+        return shard.disk().opened(StorageSettings.defaults(1));
+    }
+
+    private ShardState recover(long memoryBytes, int mostCommits) throws IOException {
+        commits = 0;
+        Engine.Disk disk = disk();
+        System.Logger log = System.getLogger("test");
+        return new Recovery(
+                        new Tables(new Mortal(disk.tables(), mostCommits), log),
+                        CommitLog.open(disk.log()),
+                        disk.space(),
+                        EngineHarness.PARTITIONER,
+                        memoryBytes,
+                        new KeyedHash(1),
+                        log)
+                .recover();
+    }
+
+    @Test
+    void eachRowIsStoredOnceInPiecesOfBoundedSize() throws IOException {
+        assertThat(recover(MEMORY_BYTES, Integer.MAX_VALUE).startedEmpty()).isFalse();
+
+        // A record and its row in the listing may each take a page; then comes the state.
+        long pieces = Math.ceilDiv(2L * KEYS * Drain.PAGE_BYTES, Recovery.MAX_BATCH_BYTES);
+        assertThat((long) commits).isBetween(pieces + 1, pieces + 2);
+        shard.disk().checkRecovered();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"16777216, 1", "16777216, 2", "100000, 1", "100000, 2", "100000, 5"})
+    void oneThatIsCutShortIsMadeAgain(long memoryBytes, int mostCommits) throws IOException {
+        assertThatThrownBy(() -> recover(memoryBytes, mostCommits)).isInstanceOf(IOException.class);
+
+        assertThat(recover(memoryBytes, Integer.MAX_VALUE).startedEmpty()).isFalse();
+        assertThat(shard.disk().table(Table.RECORDS)).hasSize(KEYS);
+        shard.disk().checkRecovered();
+    }
+
+    @Test
+    void aLogThatIsLostAfterOneHasBegunIsMissed() throws IOException {
+        assertThatThrownBy(() -> recover(MEMORY_BYTES, 1)).isInstanceOf(IOException.class);
+        for (Segment segment : disk().log().open()) {
+            segment.delete();
+        }
+
+        assertThat(recover(MEMORY_BYTES, Integer.MAX_VALUE).startedEmpty()).isTrue();
+    }
+}
