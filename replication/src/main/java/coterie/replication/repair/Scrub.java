@@ -8,6 +8,8 @@ import coterie.ring.HashRange;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.storage.Scan;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -27,8 +29,8 @@ public final class Scrub {
     /** How much it reads in a second at the least, where the budget allows it. */
     static final long LEAST_BYTES_PER_SECOND = 128L << 10;
 
-    /** From the end of one pass to the beginning of the next: a day. */
-    static final long PAUSE_NANOS = 86_400_000_000_000L;
+    /** From the beginning of one pass to that of the next, unless it takes longer. */
+    static final long DAY_NANOS = 86_400_000_000_000L;
 
     /**
      * From the start of the process to the first pass, at the most: what rotted while the node was
@@ -47,6 +49,7 @@ public final class Scrub {
     private final Completeness completeness;
     private final List<PartitionId> partitions;
     private int partition;
+    private long passBegunNanos;
     private @Nullable Key position;
     private volatile ScrubStatus status = new ScrubStatus(0, 0, 0);
 
@@ -56,21 +59,31 @@ public final class Scrub {
     public Scrub(ShardContext shard, Completeness completeness, List<PartitionId> partitions) {
         this.shard = shard;
         this.completeness = completeness;
-        this.partitions = partitions;
+        this.partitions = new ArrayList<>(partitions);
     }
 
-    /** Begins its first pass before long. */
+    /**
+     * Begins its first pass before long, and anywhere: a node that is often started anew would
+     * never reach its last partitions.
+     */
     public void start() {
-        shard.environment()
-                .after(shard.environment().random().nextLong(FIRST_PAUSE_NANOS), this::step);
+        long pauseNanos = shard.environment().random().nextLong(FIRST_PAUSE_NANOS);
+        Collections.rotate(partitions, Math.floorMod(pauseNanos, Math.max(1, partitions.size())));
+        shard.environment().after(pauseNanos, this::beginPass);
+    }
+
+    private void beginPass() {
+        passBegunNanos = shard.environment().nanos();
+        partition = 0;
+        step();
     }
 
     /** Reads on, and plans the next step by what it has read. */
     private void step() {
         if (partition == partitions.size()) {
-            partition = 0;
             status = new ScrubStatus(status.passes() + 1, status.records(), status.damaged());
-            shard.environment().after(PAUSE_NANOS, this::step);
+            long tookNanos = shard.environment().nanos() - passBegunNanos;
+            shard.environment().after(Math.max(0, DAY_NANOS - tookNanos), this::beginPass);
         } else {
             Scan scan = new Scan(partitions.get(partition), position, STEP_RECORDS, STEP_BYTES);
             shard.engine().scan(scan, this::scanned);
@@ -118,7 +131,7 @@ public final class Scrub {
     /** How long a step of so many bytes is to take that may have this share of a day. */
     static long paceNanos(long bytes, double share) {
         return Math.clamp(
-                (long) (share * PAUSE_NANOS),
+                (long) (share * DAY_NANOS),
                 bytes * SECOND_NANOS / BYTES_PER_SECOND,
                 bytes * SECOND_NANOS / LEAST_BYTES_PER_SECOND);
     }

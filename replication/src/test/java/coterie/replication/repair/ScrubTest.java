@@ -66,7 +66,7 @@ class ScrubTest {
     void aBusyShardOfManyGibibytesIsReadInADay(long gibibytes) {
         long steps = (gibibytes << 30) / STEP_BYTES;
 
-        assertThat((double) steps * Scrub.paceNanos(STEP_BYTES, 1.0 / steps) / Scrub.PAUSE_NANOS)
+        assertThat((double) steps * Scrub.paceNanos(STEP_BYTES, 1.0 / steps) / Scrub.DAY_NANOS)
                 .isCloseTo(1, within(.001));
     }
 
