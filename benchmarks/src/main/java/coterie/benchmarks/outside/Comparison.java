@@ -183,8 +183,9 @@ final class Comparison {
     private Section disk() throws IOException, InterruptedException {
         List<String> ratios = new ArrayList<>();
         List<Row> rows = new ArrayList<>();
-        // The first long batch makes the commit log grow, and a new segment is written twice.
-        Row _ = sustained(coterie.with(strict(COTERIE, Mix.W, 2)), ground.scale().heat());
+        Duration length = ground.scale().heat().multipliedBy(2);
+        // The first two long batches make the commit log grow, and a new segment is written twice.
+        Row _ = sustained(coterie.with(strict(COTERIE, Mix.W, 2)), length);
         for (KeyDistribution.Name keys :
                 List.of(KeyDistribution.Name.zipfian, KeyDistribution.Name.uniform)) {
             Variant usual = strict(keys + " keys", Mix.W, 2);
@@ -198,7 +199,6 @@ final class Comparison {
                                     0,
                                     usual.quorums()));
             RunResult _ = load.bench().measure(load.trial(), 0);
-            Duration length = ground.scale().heat().multipliedBy(2);
             double before = DiskWrites.bytes();
             Row row = sustained(load, length);
             double writes = row.runs().median(run -> run.tally().succeeded());
