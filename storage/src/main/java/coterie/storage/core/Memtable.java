@@ -141,6 +141,23 @@ final class Memtable implements Overlay {
             return runs.stream().mapToInt(run -> run.rows().length).sum();
         }
 
+        /** Where a piece ends that begins there and writes about so much, a page for each row. */
+        int endWithin(int from, long mostBytes) {
+            int before = 0;
+            long bytes = 0;
+            for (Run run : runs) {
+                for (int i = Math.max(from - before, 0); i < run.rows().length; i++) {
+                    if (bytes >= mostBytes) {
+                        return before + i;
+                    }
+                    ByteBuffer value = pack.value(newest(run.table(), run.rows()[i]));
+                    bytes += Drain.PAGE_BYTES + (value == null ? 0 : value.remaining());
+                }
+                before += run.rows().length;
+            }
+            return before;
+        }
+
         /** Stores the rows from one up to another, which is left out. */
         void store(int from, int to, Transaction transaction) {
             int before = 0;

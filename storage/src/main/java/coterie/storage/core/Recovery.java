@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Brings into the tables what the commit log holds beyond it, when a shard is opened. The log's
  * rows are whole states of their keys, so that to bring one twice does no harm: a crash meanwhile
  * costs nothing but the work. They gather in a memtable as they did the first time, so that a page
- * is written once for all of its keys' updates.
+ * is written once for all of its keys' updates in it.
  *
  * <p>What was acknowledged and cannot be read is damage. The shard goes on with all that can be,
  * and as one that may have forgotten what it held, until the other replicas have been asked. It
@@ -101,6 +101,7 @@ final class Recovery {
     private @Nullable ShardState replay(Tail tail, @Nullable ShardState stored) throws IOException {
         ShardState last = stored;
         boolean damaged = tail.isDamaged();
+        tail.sync();
         for (long number : tail.numbers()) {
             try {
                 last = LogEntry.decode(tail.read(number), rows::put);
@@ -109,8 +110,7 @@ final class Recovery {
                 damaged = true;
             }
             if (last != null && rows.bytes() >= memoryBytes) {
-                // The state stays before the damage, so that it is found again after a crash.
-                commit(last, damaged && stored != null ? stored : last, damaged || stored == null);
+                storeRows(last);
             }
         }
         // The last entry may have been cut short by the crash, unless a drain had begun with it.
@@ -132,36 +132,40 @@ final class Recovery {
     }
 
     /**
-     * Stores what has gathered, and then a state.
-     *
-     * @param last the state after the last entry that has gathered, or null if there was none
+     * Stores what has gathered, and at last a state. Until then the old one stays, so that a start
+     * after another crash finds the same entries and the same damage.
      */
     private ShardState commit(@Nullable ShardState last, ShardState state, boolean damaged)
             throws IOException {
         if (damaged) {
             partitioner.all().forEach(one -> rows.put(Table.CELLS, CellRows.ownKey(one), null));
         }
-        Memtable.Batch batch = rows.batch();
-        long unfinished = Math.max(tables.readUnfinished(), last == null ? 0 : last.commits());
-        long pieces = 1 + (rows.bytes() + (long) Drain.PAGE_BYTES * batch.size()) / MAX_BATCH_BYTES;
-        int pieceRows = (int) Math.ceilDiv(batch.size(), pieces);
-        for (int stored = 0; stored < batch.size(); stored += pieceRows) {
-            int from = stored;
-            withReserve(() ->
-                    tables.commitPiece(
-                            into -> batch.store(from, from + pieceRows, into), unfinished));
-        }
+        storeRows(last);
         ShardState stored = damaged ? state.asStartedEmpty() : state;
         withReserve(() -> tables.commitState(stored));
-        rows = new Memtable(hash);
         return stored;
+    }
+
+    /**
+     * @param last the state after the last entry that has gathered, or null if there was none
+     */
+    private void storeRows(@Nullable ShardState last) throws IOException {
+        Memtable.Batch batch = rows.batch();
+        long unfinished = Math.max(tables.readUnfinished(), last == null ? 0 : last.commits());
+        for (int stored = 0; stored < batch.size(); ) {
+            int from = stored;
+            int to = batch.endWithin(from, MAX_BATCH_BYTES);
+            withReserve(() -> tables.commitPiece(into -> batch.store(from, to, into), unfinished));
+            stored = to;
+        }
+        rows = new Memtable(hash);
     }
 
     private void withReserve(Host.Work commit) throws IOException {
         try {
             commit.run();
         } catch (IOException e) {
-            if (!space.isNoSpace(e)) {
+            if (!Room.explains(space, e)) {
                 throw e;
             }
             space.releaseReserve();

@@ -97,6 +97,10 @@ final class Room {
      * of the disk, so it counts how little is left, too.
      */
     boolean explains(IOException fault) {
+        return explains(space, fault);
+    }
+
+    static boolean explains(Space space, IOException fault) {
         try {
             return space.isNoSpace(fault) || space.usableBytes() < HEADROOM_BYTES;
         } catch (IOException _) {

@@ -113,6 +113,11 @@ final class SegmentFile implements Segment {
             int piece = Math.min(length - done, CHUNK_BYTES);
             done += channel.write(ByteBuffer.wrap(entry, done, piece), at + done);
         }
+        sync();
+    }
+
+    @Override
+    public void sync() throws IOException {
         channel.force(false);
     }
 

@@ -21,6 +21,9 @@ public interface Segment extends AutoCloseable {
     /** Writes the first bytes of an array at this place, and syncs them. */
     void write(byte[] entry, int length, long at) throws IOException;
 
+    /** Makes durable what an earlier process has written and not synced. */
+    void sync() throws IOException;
+
     /** Reads so many bytes from this place on. */
     ByteBuffer read(long at, int length) throws IOException;
 

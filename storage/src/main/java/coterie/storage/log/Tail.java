@@ -67,6 +67,16 @@ public final class Tail {
         return !places.isEmpty() && places.lastKey() - first + 1 != places.size();
     }
 
+    /**
+     * Makes the last entry durable. A killed process may have left it in the page cache alone, and
+     * it would be missed after a loss of power once the tables hold a part of it.
+     */
+    public void sync() throws IOException {
+        if (!places.isEmpty()) {
+            places.lastEntry().getValue().segment().sync();
+        }
+    }
+
     /** The bytes of an entry. */
     public ByteBuffer read(long number) throws IOException {
         Place place = places.get(number);

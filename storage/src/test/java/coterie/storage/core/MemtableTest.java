@@ -12,6 +12,7 @@ import coterie.storage.codec.Output;
 import coterie.storage.table.Row;
 import coterie.storage.table.Table;
 import coterie.storage.version.Siblings;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -97,6 +98,22 @@ final class MemtableTest {
             batch.store(end, batch.size(), stored);
             assertThat(stored.rows).containsExactly("+la", "+lc", "+a", "-lb", "-b", "+c");
         }
+    }
+
+    @Test
+    void aPieceEndsSoonerAmongLargeRows() {
+        Memtable memtable = new Memtable(new KeyedHash(1));
+        for (int i = 0; i < 100; i++) {
+            memtable.put(Table.CELLS, bytes("small" + i), ByteBuffer.allocate(0));
+            memtable.put(
+                    Table.HINTS, bytes("large" + i), ByteBuffer.allocate(9 * Drain.PAGE_BYTES));
+        }
+        Memtable.Batch batch = memtable.batch();
+
+        assertThat(batch.endWithin(0, 20 * Drain.PAGE_BYTES)).isEqualTo(20);
+        assertThat(batch.endWithin(90, 20 * Drain.PAGE_BYTES)).isEqualTo(101);
+        assertThat(batch.endWithin(150, 20 * Drain.PAGE_BYTES)).isEqualTo(152);
+        assertThat(batch.endWithin(199, 20 * Drain.PAGE_BYTES)).isEqualTo(200);
     }
 
     static void put(Layers layers, String key, @Nullable StoredRecord record) {

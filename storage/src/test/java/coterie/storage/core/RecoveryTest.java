@@ -127,7 +127,10 @@ class RecoveryTest {
     @ParameterizedTest
     @CsvSource({"16777216, 1", "16777216, 2", "100000, 1", "100000, 2", "100000, 5"})
     void oneThatIsCutShortIsMadeAgain(long memoryBytes, int mostCommits) throws IOException {
+        Tables tables = new Tables(disk().tables(), System.getLogger("test"));
+        ShardState before = tables.readState();
         assertThatThrownBy(() -> recover(memoryBytes, mostCommits)).isInstanceOf(IOException.class);
+        assertThat(tables.readState()).isEqualTo(before);
 
         assertThat(recover(memoryBytes, Integer.MAX_VALUE).startedEmpty()).isFalse();
         assertThat(shard.disk().table(Table.RECORDS)).hasSize(KEYS);

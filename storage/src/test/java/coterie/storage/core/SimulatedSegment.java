@@ -54,6 +54,10 @@ final class SimulatedSegment implements Segment {
         log.written(WrittenEntry.found(entry, there));
     }
 
+    /** What a crash has left here is on the disk. */
+    @Override
+    public void sync() {}
+
     @Override
     public ByteBuffer read(long at, int length) {
         ByteBuffer all = ByteBuffer.allocate(length);
