@@ -74,8 +74,7 @@ final class KeptHints {
             case Change.Store store -> keep(place, store.record(), counts(update));
             case Change.Keep keep -> {
                 if (update instanceof Uncount) {
-                    require(isHeldByPrimary(place, keep.record()), place + " counts no more");
-                    hints.put(place, new Kept(keep.record(), false));
+                    uncount(place, keep.record());
                 } else {
                     keep(place, keep.record(), counts(update));
                 }
@@ -95,6 +94,11 @@ final class KeptHints {
             }
             case Change.Differs _, Change.Refuse _ -> {}
         }
+    }
+
+    private void uncount(Place place, StoredRecord record) {
+        require(isHeldByPrimary(place, record), place + " counts no more");
+        hints.put(place, new Kept(record, false));
     }
 
     private static boolean has(StoredRecord one, StoredRecord other) {
@@ -199,14 +203,20 @@ final class KeptHints {
 
     /**
      * A machine is about to start, or the run has ended: what it said that it keeps must still be
-     * there, unless it was brought away just before its process died.
+     * there, and count as it did, unless it was brought away just before its process died.
      */
     void checkAllOf(Machine machine) {
         for (Place place : List.copyOf(hints.keySet())) {
-            if (place.holder().equals(machine.id())
-                    && machine.disks().hint(place.target(), place.key()) == null) {
-                Kept kept = Objects.requireNonNull(hints.remove(place));
+            if (!place.holder().equals(machine.id())) {
+                continue;
+            }
+            Kept kept = Objects.requireNonNull(hints.get(place));
+            Hint found = machine.disks().hint(place.target(), place.key());
+            if (found == null) {
+                hints.remove(place);
                 checkEnd(place, kept, machine.disks().owes(owed(place)));
+            } else if (kept.counted() && !found.counted()) {
+                uncount(place, kept.record());
             }
         }
     }
