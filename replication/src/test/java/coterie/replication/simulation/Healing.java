@@ -35,6 +35,9 @@ final class Healing {
     /** After which all hints have been brought to where they belong, or been given up. */
     private static final long HINTS_END_NANOS = 45_000 * Scenario.MILLIS;
 
+    /** A round of exchanges and both graces of a collection fit into it. */
+    private static final long FORGETTING_NANOS = 60_000 * Scenario.MILLIS;
+
     /** One run of so many ends with records that are lost silently. */
     private static final int SHARE_OF_LOSSES = 4;
 
@@ -107,9 +110,18 @@ final class Healing {
         boolean troubled = !cluster.scenario().troubles().equals(Scenario.Troubles.NONE);
         if (troubled && random.nextInt(SHARE_OF_AFTERSHOCKS) == 0) {
             new Aftershocks(cluster, random.split()).start();
-            new Convergence(cluster, this::lose).startDuring(Aftershocks.LASTING_NANOS);
+            new Convergence(cluster, this::linger).startDuring(Aftershocks.LASTING_NANOS);
         } else {
-            new Convergence(cluster, this::lose).start();
+            new Convergence(cluster, this::linger).start();
+        }
+    }
+
+    /** Trouble breaks off most proofs that something may be forgotten, so they get a calm time. */
+    private void linger() {
+        if (cluster.scenario().isPatient()) {
+            cluster.schedule().after(FORGETTING_NANOS, "lingered", this::lose);
+        } else {
+            lose();
         }
     }
 
