@@ -26,6 +26,7 @@ import coterie.ring.PartitionId;
 import coterie.ring.Ring;
 import coterie.storage.Mailbox;
 import coterie.storage.Merge;
+import coterie.storage.Scan;
 import coterie.storage.SharedRecord;
 import coterie.storage.StorageEngine;
 import coterie.storage.core.SimulatedDisk;
@@ -70,6 +71,7 @@ public final class Stage {
 
     private final Ring ring;
     private final NodeSettings settings;
+    private final long budgetBytes;
     private final VirtualTime time = new VirtualTime();
     private final Spoken spoken = new Spoken();
     private final List<Event> events = new ArrayList<>();
@@ -108,6 +110,11 @@ public final class Stage {
 
     /** A cluster of so many nodes, n1 and n2 among them. */
     public Stage(int nodes, int partitions) {
+        this(nodes, partitions, UNHURRIED);
+    }
+
+    /** The same, where a shard may spend so many bytes a second in the background. */
+    public Stage(int nodes, int partitions, long budgetBytes) {
         ring =
                 Ring.founding(
                         IntStream.rangeClosed(1, nodes)
@@ -121,7 +128,8 @@ public final class Stage {
                         NodeSettings.DEFAULT.requestsInFlight(),
                         HintSettings.DEFAULT,
                         new RepairSettings(false, 3_600_000, 1_000),
-                        UNHURRIED);
+                        budgetBytes);
+        this.budgetBytes = budgetBytes;
         one = enter(ONE, 0);
         two = enter(TWO, 1);
     }
@@ -149,7 +157,7 @@ public final class Stage {
                         settings,
                         parts,
                         new Rings(node.agreed()),
-                        new BackgroundBudget(parts.environment(), UNHURRIED, 1),
+                        new BackgroundBudget(parts.environment(), budgetBytes, 1),
                         0);
         return new Actors(node, new Shard(parts, context, ring.partitioner().all()), engine);
     }
@@ -246,6 +254,16 @@ public final class Stage {
     /** Keys of a bucket, without end, in the order of their names. */
     public static Key key(int number) {
         return Key.of("b", ("k" + number).getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** So many keys of a partition, in the order of records. */
+    public List<Key> keysOf(PartitionId partition, int count) {
+        return IntStream.iterate(0, number -> number + 1)
+                .mapToObj(Stage::key)
+                .filter(key -> ring.partitioner().of(key).equals(partition))
+                .limit(count)
+                .sorted(Scan.ORDER)
+                .toList();
     }
 
     /** A version that some third node wrote. */

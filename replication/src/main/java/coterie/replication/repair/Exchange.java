@@ -2,11 +2,11 @@ package coterie.replication.repair;
 
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.message.Reply;
+import coterie.replication.repair.DifferingLeaves.Run;
 import coterie.replication.shard.Event;
 import coterie.ring.Key;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.Consumer;
@@ -49,14 +49,14 @@ public final class Exchange {
     private final CommonRecords common;
     private final Consumer<Runnable> admission;
     private final Consumer<Result> listener;
-    private final Deque<LeafRun> runs = new ArrayDeque<>();
+    private final Deque<Run> runs = new ArrayDeque<>();
     private final List<DifferingKeys> toRepair = new ArrayList<>();
     private List<DifferingKeys> inRepair = List.of();
     private int runsUnderWay;
     private boolean beginningRuns;
     private boolean runsAreOver;
     private @Nullable Ending broken;
-    private BitSet suspects = new BitSet();
+    private DifferingLeaves suspects = new DifferingLeaves();
     private int looksAfterwards;
     private boolean rebuilt;
     private long commit;
@@ -123,9 +123,6 @@ public final class Exchange {
     public record Result(
             Ending ending, long commit, long askedAtNanos, int repaired, int falseRepairs) {}
 
-    /** Neighbouring leaves that differ. */
-    private record LeafRun(int first, int last) {}
-
     public void start() {
         new TreeComparison(repair, common, this::begin).start();
     }
@@ -139,7 +136,7 @@ public final class Exchange {
                     end(Ending.VERIFIED);
                 } else {
                     suspects = compared.leaves();
-                    fill(runs, suspects);
+                    runs.addAll(suspects.runs());
                     admission.accept(this::letOn);
                 }
             }
@@ -172,7 +169,7 @@ public final class Exchange {
                 askedAtNanos = compared.askedAtNanos();
                 suspects = compared.leaves();
                 runs.clear();
-                fill(runs, suspects);
+                runs.addAll(suspects.runs());
                 if (suspects.isEmpty()) {
                     end(Ending.VERIFIED);
                 } else {
@@ -184,14 +181,6 @@ public final class Exchange {
         }
     }
 
-    private static void fill(Deque<LeafRun> runs, BitSet leaves) {
-        int end = 0;
-        for (int first = leaves.nextSetBit(0); first >= 0; first = leaves.nextSetBit(end)) {
-            end = leaves.nextClearBit(first);
-            runs.add(new LeafRun(first, end - 1));
-        }
-    }
-
     /** What a run is called back with may come before this returns. */
     private void nextRuns() {
         if (beginningRuns) {
@@ -199,7 +188,7 @@ public final class Exchange {
         }
         beginningRuns = true;
         while (broken == null && runsUnderWay < MAX_RUNS && !runs.isEmpty()) {
-            LeafRun run = runs.remove();
+            Run run = runs.remove();
             runsUnderWay++;
             new DifferingKeys(repair, common, run.first(), run.last(), this::found).look();
         }
@@ -275,20 +264,21 @@ public final class Exchange {
             askedAtNanos = compared.askedAtNanos();
             end(Ending.VERIFIED);
         } else {
-            suspects.and(compared.leaves());
+            compared.leaves().retain(suspects);
+            suspects = compared.leaves();
             if (suspects.isEmpty()) {
                 end(Ending.VERIFIED);
             } else if (looksAfterwards++ == 0) {
                 repair.shard().environment().after(PAUSE_NANOS, this::lookAgain);
             } else {
-                fill(runs, suspects);
+                runs.addAll(suspects.runs());
                 rehashNext();
             }
         }
     }
 
     private void rehashNext() {
-        LeafRun run = runs.poll();
+        Run run = runs.poll();
         if (run == null) {
             end(Ending.VERIFIED);
             return;

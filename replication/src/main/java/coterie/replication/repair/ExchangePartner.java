@@ -4,7 +4,6 @@ import coterie.replication.message.RepairReply;
 import coterie.replication.message.RepairRequest;
 import coterie.replication.message.Reply;
 import coterie.replication.message.Reply.Reason;
-import coterie.replication.shard.BackgroundBudget;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.HashRange;
@@ -171,7 +170,7 @@ public final class ExchangePartner {
                         range(leaves),
                         leaves.after(),
                         leaves.max(),
-                        LeafComparison.PAGE_BYTES);
+                        shard.budget().pageBytes());
         shard.engine()
                 .scan(
                         scan,
@@ -195,7 +194,7 @@ public final class ExchangePartner {
                                             shard.epoch(),
                                             versions,
                                             page.resumeAfter());
-                            long wait = shard.budget().spend(BackgroundBudget.costBytes(page));
+                            long wait = LeafComparison.spend(shard.budget(), page);
                             if (wait > 0) {
                                 shard.environment().after(wait, () -> shard.reply(from, reply));
                             } else {

@@ -33,8 +33,8 @@ final class LeafComparison extends Operation implements Calls.Asker<RepairReply.
     /** After so many differing keys it stops, to go on after they have been looked at again. */
     static final int MAX_DIFFERING = 256;
 
-    /** After so many bytes a page of this shard's own records ends. */
-    static final long PAGE_BYTES = 1L << 20;
+    /** After so long it stops as well: on a small budget a long stretch takes more than it may. */
+    static final long LOT_NANOS = 30_000_000_000L;
 
     /** For a page, which the budget of the other side may hold back for a while. */
     static final long PATIENCE_NANOS = 8_000_000_000L;
@@ -45,6 +45,7 @@ final class LeafComparison extends Operation implements Calls.Asker<RepairReply.
     private final CommonRecords common;
     private final Stretch stretch;
     private final HashRange range;
+    private final long startedNanos;
     private final Consumer<Result> listener;
     private final Deque<Version> own = new ArrayDeque<>();
     private final Deque<Version> peers = new ArrayDeque<>();
@@ -83,6 +84,7 @@ final class LeafComparison extends Operation implements Calls.Asker<RepairReply.
         this.ownAfter = stretch.after();
         this.peersAfter = stretch.after();
         this.examined = stretch.after();
+        this.startedNanos = shard().environment().nanos();
         TreeShape shape = repair.treeShape();
         int depth = shape.depth();
         long first = shape.range(common.partition(), depth, stretch.firstLeaf()).first();
@@ -130,7 +132,7 @@ final class LeafComparison extends Operation implements Calls.Asker<RepairReply.
                             range,
                             ownAfter,
                             RepairRequest.MAX_VERSIONS,
-                            PAGE_BYTES);
+                            shard().budget().pageBytes());
             shard().engine().scan(scan, this::scanned);
         }
     }
@@ -162,12 +164,17 @@ final class LeafComparison extends Operation implements Calls.Asker<RepairReply.
         }
         ownAfter = page.resumeAfter();
         ownEnded = ownAfter == null;
-        long wait = shard().budget().spend(BackgroundBudget.costBytes(page));
+        long wait = spend(shard().budget(), page);
         if (wait > 0) {
             after(wait, this::fetched);
         } else {
             fetched();
         }
+    }
+
+    /** Pays for a page on either side, and returns how long that side holds it back. */
+    static long spend(BackgroundBudget budget, Scan.Page page) {
+        return budget.spendWithin(BackgroundBudget.costBytes(page), PATIENCE_NANOS / 2);
     }
 
     /** What counts of a record, or null if it is none that both are to hold. */
@@ -257,7 +264,12 @@ final class LeafComparison extends Operation implements Calls.Asker<RepairReply.
             }
             examine(key, mine, other);
         }
-        fetch();
+        boolean hasMoved = !Objects.equals(examined, stretch.after());
+        if (hasMoved && shard().environment().nanos() - startedNanos > LOT_NANOS) {
+            finish(new Compared(differing, examined));
+        } else {
+            fetch();
+        }
     }
 
     private void examine(Key key, @Nullable Version mine, @Nullable Version other) {

@@ -13,7 +13,6 @@ import coterie.storage.merkle.TreeShape;
 import coterie.storage.merkle.TreeView;
 import coterie.storage.merkle.VersionDigest;
 import java.util.ArrayDeque;
-import java.util.BitSet;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.Consumer;
@@ -34,7 +33,7 @@ final class TreeComparison extends Operation {
     private final Consumer<Result> listener;
     private final TreeShape shape;
     private final Deque<Node> unasked = new ArrayDeque<>();
-    private final BitSet leaves = new BitSet();
+    private final DifferingLeaves leaves = new DifferingLeaves();
     private final long askedAtNanos;
     private int inFlight;
     private long commit;
@@ -58,7 +57,7 @@ final class TreeComparison extends Operation {
      * @param askedAtNanos when that was
      * @param leaves those that differ
      */
-    record Compared(long commit, long askedAtNanos, BitSet leaves) implements Result {
+    record Compared(long commit, long askedAtNanos, DifferingLeaves leaves) implements Result {
 
         boolean isEqual() {
             return leaves.isEmpty();
@@ -93,7 +92,6 @@ final class TreeComparison extends Operation {
     private final class Node implements Calls.Asker<RepairReply.TreeDigests> {
         private final int level;
         private final int index;
-        private VersionDigest own = VersionDigest.NONE;
         private List<VersionDigest> children = List.of();
 
         Node(int level, int index) {
@@ -116,7 +114,6 @@ final class TreeComparison extends Operation {
             if (view == null || hasEnded()) {
                 return;
             }
-            own = view.own();
             children = view.children();
             if (level == 0) {
                 commit = view.commit();
@@ -146,9 +143,7 @@ final class TreeComparison extends Operation {
                 finish(new Broken(Exchange.Ending.GARBAGE));
             } else {
                 inFlight--;
-                if (!digests.own().equals(own)) {
-                    descend(digests.children());
-                }
+                descend(digests.children());
                 askOn();
             }
         }
@@ -163,14 +158,17 @@ final class TreeComparison extends Operation {
         }
 
         private void descend(List<VersionDigest> peers) {
+            int width = shape.leaves() / shape.width(level + 1);
             for (int i = 0; i < peers.size(); i++) {
                 int child = index * TreeShape.FAN_OUT + i;
-                if (!peers.get(i).equals(children.get(i))) {
-                    if (level + 1 == shape.depth()) {
-                        leaves.set(child);
-                    } else {
-                        unasked.add(new Node(level + 1, child));
+                if (peers.get(i).equals(children.get(i))) {
+                    if (!peers.get(i).isNone()) {
+                        leaves.areEqual(child * width, (child + 1) * width);
                     }
+                } else if (level + 1 == shape.depth()) {
+                    leaves.differs(child);
+                } else {
+                    unasked.add(new Node(level + 1, child));
                 }
             }
         }

@@ -43,6 +43,9 @@ public final class BackgroundBudget {
      */
     static final long LEAST_WAIT_NANOS = 100_000_000L;
 
+    private static final long PAGES_PER_SECOND = 64;
+    private static final long MOST_PAGE_BYTES = 1L << 20;
+
     /** About what a record costs to read besides its values. */
     private static final long ENTRY_BYTES = 128;
 
@@ -119,6 +122,27 @@ public final class BackgroundBudget {
         filledNanos = now;
         tokens -= bytes;
         return tokens >= 0 ? 0 : (long) (-tokens / bytesPerSecond * SECOND_NANOS);
+    }
+
+    /**
+     * Spends on what somebody waits for, who would give up and ask again. No debt is made that
+     * takes longer to pay than that.
+     *
+     * @return as {@link #spend}, but no more than the longest wait
+     */
+    public long spendWithin(long bytes, long longestWaitNanos) {
+        long waitNanos = spend(bytes);
+        double excess = (double) (waitNanos - longestWaitNanos) / SECOND_NANOS * bytesPerSecond;
+        tokens += Math.clamp(excess, 0, (double) bytes);
+        return Math.min(waitNanos, longestWaitNanos);
+    }
+
+    /**
+     * After how many bytes a page is to end, where many are read side by side: each waits for the
+     * debts of all before it.
+     */
+    public long pageBytes() {
+        return Math.clamp((long) bytesPerSecond / PAGES_PER_SECOND, 1, MOST_PAGE_BYTES);
     }
 
     /** What it costs to read a page of records. */

@@ -13,7 +13,6 @@ import coterie.replication.shard.Event;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.storage.Expected;
-import coterie.storage.Scan;
 import coterie.storage.merkle.TreeShape;
 import coterie.storage.merkle.VersionDigest;
 import coterie.storage.table.Table;
@@ -37,14 +36,8 @@ class ExchangeTest {
     private final PartitionId partition = stage.ring().partitioner().of(Stage.key(0));
     private final List<Exchange.Result> results = new ArrayList<>();
 
-    /** So many keys of the partition, in the order of records. */
     private List<Key> keys(int count) {
-        return IntStream.iterate(0, number -> number + 1)
-                .mapToObj(Stage::key)
-                .filter(key -> stage.ring().partitioner().of(key).equals(partition))
-                .limit(count)
-                .sorted(Scan.ORDER)
-                .toList();
+        return stage.keysOf(partition, count);
     }
 
     private void exchange() {
@@ -240,7 +233,12 @@ class ExchangeTest {
 
     @Test
     void noMoreRunsOfLeavesAreLookedAtThanTheirBound() {
-        stage.storeAll(stage.two(), keys(MANY));
+        List<Key> keys = keys(MANY);
+        stage.storeAll(stage.one(), keys);
+        stage.storeAll(stage.two(), keys);
+        for (int apart = 0; apart < MANY; apart += 6) {
+            stage.store(stage.two(), keys.get(apart), Stage.written(MANY + 1));
+        }
         stage.distort(message -> message instanceof RepairReply.Versions ? null : message);
 
         exchange();

@@ -58,6 +58,16 @@ class BackgroundBudgetTest {
     }
 
     @Test
+    void whatIsWaitedForMakesNoDebtBeyondTheWaitAndForgivesNoOther() {
+        BackgroundBudget budget = new BackgroundBudget(clock, 1_000, 1);
+        assertThat(budget.spendWithin(1_000, 4 * SECOND)).isEqualTo(SECOND);
+        assertThat(budget.spendWithin(9_000, 4 * SECOND)).isEqualTo(4 * SECOND);
+        assertThat(budget.spend(6_000)).isEqualTo(10 * SECOND);
+        assertThat(budget.spendWithin(1_000, 4 * SECOND)).isEqualTo(4 * SECOND);
+        assertThat(budget.spend(0)).isEqualTo(10 * SECOND);
+    }
+
+    @Test
     void growsWhileClientsFeelNothing() {
         BackgroundBudget budget = new BackgroundBudget(clock, 0, 1);
         long before = budget.bytesPerSecond();

@@ -1,0 +1,80 @@
+package coterie.replication.repair;
+
+import coterie.storage.merkle.TreeShape;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+
+/**
+ * The leaves in which two trees differ, and the runs in which their keys are listed.
+ *
+ * <p>A list costs two messages and a scan on each side, which is as much as many records in it. So
+ * a run goes on over a few leaves that do not differ, for each one that does.
+ */
+final class DifferingLeaves {
+
+    /**
+     * So many empty leaves may be listed for each that differs. They are not free: a scan reads the
+     * records of fewer copies as well, which these trees leave out.
+     */
+    private static final int EMPTY_PER_DIFFERING = 16;
+
+    /** An equal leaf with records counts as so many empty ones. */
+    private static final int EQUAL_AS_EMPTY = 8;
+
+    /** A run that is so long goes over no more gaps, since runs are looked at side by side. */
+    private static final int LONG_RUN = TreeShape.MAX_LEAVES / Exchange.MAX_RUNS;
+
+    private final BitSet differing = new BitSet();
+    private final BitSet equal = new BitSet();
+
+    /** Neighbouring leaves, of which the first and the last differ. */
+    record Run(int first, int last) {}
+
+    void differs(int leaf) {
+        differing.set(leaf);
+    }
+
+    /** The leaves from the first to before the end are equal, and may hold records. */
+    void areEqual(int first, int end) {
+        equal.set(first, end);
+    }
+
+    boolean isEmpty() {
+        return differing.isEmpty();
+    }
+
+    /** Keeps those that differed in an earlier comparison, too. */
+    void retain(DifferingLeaves earlier) {
+        equal.or(differing);
+        differing.and(earlier.differing);
+        equal.andNot(differing);
+    }
+
+    /** All that differ, in their order. */
+    List<Run> runs() {
+        List<Run> runs = new ArrayList<>();
+        for (int first = differing.nextSetBit(0); first >= 0; ) {
+            Run run = new Run(first, lastOfRun(first));
+            runs.add(run);
+            first = differing.nextSetBit(run.last() + 1);
+        }
+        return runs;
+    }
+
+    private int lastOfRun(int first) {
+        int last = first;
+        int spare = 0;
+        for (int leaf = first; leaf < differing.length() && spare >= 0; leaf++) {
+            if (differing.get(leaf)) {
+                last = leaf;
+                spare += EMPTY_PER_DIFFERING;
+            } else if (leaf - first >= LONG_RUN) {
+                break;
+            } else {
+                spare -= equal.get(leaf) ? EQUAL_AS_EMPTY : 1;
+            }
+        }
+        return last;
+    }
+}

@@ -1,0 +1,117 @@
+package coterie.replication.repair;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.Stage;
+import coterie.replication.message.RepairReply;
+import coterie.replication.message.RepairRequest;
+import coterie.replication.repair.Exchange.Ending;
+import coterie.ring.Key;
+import coterie.ring.PartitionId;
+import coterie.storage.merkle.TreeShape;
+import coterie.storage.version.Content;
+import coterie.storage.version.Siblings;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** What an exchange asks of its peer where much differs, and that it ends on a small budget. */
+class RefillTest {
+
+    private static final int KEYS = 1_000;
+    private static final long PLENTY = 1L << 40;
+    private static final long AGES_MILLIS = 36_000_000;
+    private static final Siblings KIBIBYTE =
+            Stage.written(1, new Content("text/plain", new byte[1 << 10]));
+
+    private static PartitionId partition(Stage stage) {
+        return stage.ring().partitioner().of(Stage.key(0));
+    }
+
+    private static List<Key> keys(Stage stage) {
+        return stage.keysOf(partition(stage), KEYS);
+    }
+
+    /** n2 holds all keys of a partition, and n1 lacks those at some places of their order. */
+    private static Stage staged(long budgetBytes, IntPredicate isLacking) {
+        Stage stage = new Stage(2, 8, budgetBytes);
+        List<Key> keys = keys(stage);
+        for (int place = 0; place < KEYS; place++) {
+            stage.store(stage.two(), keys.get(place), KIBIBYTE);
+            if (!isLacking.test(place)) {
+                stage.store(stage.one(), keys.get(place), KIBIBYTE);
+            }
+        }
+        return stage;
+    }
+
+    /** The same after an exchange, which must have brought all that was lacking. */
+    private static Stage exchanged(long budgetBytes, IntPredicate isLacking) {
+        Stage stage = staged(budgetBytes, isLacking);
+        PartitionId partition = partition(stage);
+        List<Exchange.Result> results = new ArrayList<>();
+
+        new Exchange(stage.one().repair(), stage.common(partition), Runnable::run, results::add)
+                .start();
+        stage.pass(AGES_MILLIS);
+
+        assertThat(results).extracting(Exchange.Result::ending).containsExactly(Ending.VERIFIED);
+        assertThat(results.getFirst().repaired())
+                .isEqualTo(IntStream.range(0, KEYS).filter(isLacking).count());
+        return stage;
+    }
+
+    /** Most keys have a leaf to themselves, and each run is looked at twice. */
+    @Test
+    void anEmptyReplicaAsksForFewLists() {
+        Stage stage = exchanged(PLENTY, _ -> true);
+
+        assertThat(stage.said(Stage.ONE, RepairRequest.LeafVersions.class))
+                .hasSizeLessThan(KEYS / 10);
+    }
+
+    /** As where clients have written some keys since the disk was lost. */
+    @Test
+    void aReplicaWithEveryOtherKeyAsksForFewLists() {
+        Stage stage = exchanged(PLENTY, place -> place % 2 == 0);
+
+        assertThat(stage.said(Stage.ONE, RepairRequest.LeafVersions.class))
+                .hasSizeLessThan(KEYS / 2 / 3);
+    }
+
+    @Test
+    void aPeerListsNoMoreAtATimeThanItsBudgetSoonPays() {
+        Stage stage = exchanged(512 << 10, _ -> true);
+
+        assertThat(stage.said(Stage.TWO, RepairReply.Versions.class))
+                .allSatisfy(page -> assertThat(page.versions()).hasSizeLessThanOrEqualTo(8));
+    }
+
+    /** Even one record for each run takes longer to pay than the asker waits. */
+    @Test
+    void manyRunsOnATinyBudgetAreAnsweredInTime() {
+        exchanged(1 << 10, place -> place % 5 == 0);
+    }
+
+    /** To list them all would take longer than a comparison may. */
+    @Test
+    void aComparisonOnATinyBudgetHandsInWhatItHasFound() {
+        Stage stage = staged(1 << 8, _ -> true);
+        PartitionId partition = partition(stage);
+        List<LeafComparison.Result> lots = new ArrayList<>();
+
+        new LeafComparison(
+                        stage.one().repair(),
+                        stage.common(partition),
+                        new LeafComparison.Stretch(0, TreeShape.MAX_LEAVES - 1, null, null),
+                        lots::add)
+                .start();
+        stage.pass(AGES_MILLIS);
+
+        // A page has one record, and takes four seconds.
+        List<Key> found = keys(stage).subList(0, 8);
+        assertThat(lots).containsExactly(new LeafComparison.Compared(found, found.getLast()));
+    }
+}
