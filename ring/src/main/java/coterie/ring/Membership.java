@@ -92,6 +92,12 @@ public record Membership(
         return settled != null || change == null ? settled : change.next().member(id).orElse(null);
     }
 
+    /** Who is a member by the change under way alone, and goes if that is cancelled; or null. */
+    public @Nullable NodeId newcomer() {
+        NodeId subject = undertaking == null ? null : undertaking.change().subject();
+        return subject == null || ring.member(subject).isPresent() ? null : subject;
+    }
+
     /**
      * What comes of a wish.
      *
@@ -188,9 +194,7 @@ public record Membership(
 
     /** The change is undone: the old ring is settled, and whoever was to join is gone. */
     private Membership abandoned() {
-        Undertaking change = required();
-        NodeId joiner = change.change().subject();
-        return ended(ring, ring.member(joiner).isPresent() ? null : joiner, change.next());
+        return ended(ring, newcomer(), required().next());
     }
 
     private Membership ended(Ring settled, @Nullable NodeId gone, Ring given) {

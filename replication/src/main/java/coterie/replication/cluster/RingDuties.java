@@ -269,15 +269,10 @@ public final class RingDuties {
         }
         NodeId goes =
                 switch (change.step()) {
-                    case BEGIN -> change.isCancelled() ? newcomer(membership, change) : null;
+                    case BEGIN -> change.isCancelled() ? membership.newcomer() : null;
                     case SWITCH -> change.change().departing();
                 };
         return goes != null && agreement.voters().contains(goes);
-    }
-
-    private static @Nullable NodeId newcomer(Membership membership, Undertaking change) {
-        NodeId subject = change.change().subject();
-        return membership.ring().member(subject).isPresent() ? null : subject;
     }
 
     private void seeToVoters(Membership membership) {

@@ -284,7 +284,8 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
     private void meet() {
         Siblings merged = replies.merged();
         Evidence evidence = round.evidence(shard().self(), shard().epoch());
-        if (!round.quorum().overlapsItself() || isHeldByQuorums(merged)) {
+        boolean mustLast = round.quorum().overlapsItself() || restsOnNewcomer();
+        if (!mustLast || isHeldByQuorums(merged)) {
             answerRead(merged, evidence);
             return;
         }
@@ -313,6 +314,12 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
             shard().happened(Event.LEASE_MISSING);
             answer(new Failure.NoLease(shard().self()));
         }
+    }
+
+    /** What a newcomer alone holds is lost if its coming is cancelled: no strict read shows it. */
+    private boolean restsOnNewcomer() {
+        NodeId newcomer = shard().rings().agreed().membership().newcomer();
+        return newcomer != null && !terms.isSloppy() && replies.hasReplied(newcomer);
     }
 
     /** Whether every quorum of primaries will find it again, by whatever ring is in force. */

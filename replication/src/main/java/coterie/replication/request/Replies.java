@@ -54,6 +54,11 @@ final class Replies {
         return first == null;
     }
 
+    /** Whether the primary has replied. */
+    boolean hasReplied(NodeId primary) {
+        return contexts.containsKey(Target.primary(primary));
+    }
+
     /** All that they say together. */
     Siblings merged() {
         return merged;

@@ -198,6 +198,37 @@ class RequestsAcrossEpochsTest {
                 .isEqualTo(switched.epoch());
     }
 
+    /** n1 and n2 have started empty, so only the joiner's answer counts. */
+    private void readFromTheJoinerAlone(Siblings held) {
+        adopt(begun);
+        adopt(switched);
+        GetRequest request =
+                new GetRequest(key, null, 3, Count.Word.ONE, Quorum.Kind.STRICT, TIMEOUT_NANOS);
+        shard.coordinator().get(request, read::add);
+        stage.pass(100);
+        long id = asked(JOINER).getLast().id();
+        shard.take(
+                JOINER, new Reply.HeldReply(id, switched.epoch(), new SharedRecord(held, 3), true));
+    }
+
+    @Test
+    void aStrictReadOfOneShowsNothingThatWouldGoWithACancelledJoiner() {
+        readFromTheJoinerAlone(Stage.written(1));
+        assertThat(read).as("the joiner alone holds it").isEmpty();
+
+        stage.pass(20);
+
+        assertThat(read).hasSize(1).first().isInstanceOf(ReadOutcome.Read.class);
+        assertThat(sentTo(leaver()).getLast().record().siblings()).isEqualTo(Stage.written(1));
+    }
+
+    @Test
+    void aJoinerThatHoldsNothingIsBelievedAtOnce() {
+        readFromTheJoinerAlone(Siblings.NONE);
+
+        assertThat(read).hasSize(1).first().isInstanceOf(ReadOutcome.Read.class);
+    }
+
     private List<Request.Read> asked(NodeId node) {
         return stage.saidTo(node, Request.Read.class);
     }
