@@ -1,5 +1,6 @@
 package coterie.replication.simulation;
 
+import static coterie.replication.simulation.Scenario.MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.EnumSet;
@@ -27,7 +28,9 @@ class FaultTest {
         /** Nodes are away all the time. */
         ABSENCES,
         /** Writes miss a replica, and the next disk is lost as soon as the last is refilled. */
-        LOST_DISKS
+        LOST_DISKS,
+        /** Writes miss a replica, and records rot while the network hinders their repair. */
+        ROT
     }
 
     /** A mistake, and the rule that it must be seen to break. */
@@ -41,13 +44,23 @@ class FaultTest {
             return switch (plot) {
                 case ORDINARY -> Scenario.of(seed, 0, 0, mistake);
                 case ABSENCES -> Scenario.ofAbsences(seed, mistake);
-                case LOST_DISKS -> withLostDisks(Scenario.of(seed, 3, 1, mistake));
+                case LOST_DISKS ->
+                        withoutHints(
+                                Scenario.of(seed, 3, 1, mistake),
+                                new Scenario.Weather(MILLIS / 2, 0.1, 0, 0, 0),
+                                new Scenario.Troubles(
+                                        200 * MILLIS, 0, 100 * MILLIS, 0, 30 * MILLIS));
+                case ROT ->
+                        withoutHints(
+                                Scenario.of(seed, 3, 1, mistake),
+                                new Scenario.Weather(5 * MILLIS, 0.2, 0, 0, 0),
+                                new Scenario.Troubles(0, 100 * MILLIS, 0, 0, MILLIS));
             };
         }
     }
 
-    private static Scenario withLostDisks(Scenario usual) {
-        long millis = Scenario.MILLIS;
+    private static Scenario withoutHints(
+            Scenario usual, Scenario.Weather weather, Scenario.Troubles troubles) {
         return new Scenario(
                 usual.seed(),
                 usual.ring(),
@@ -55,11 +68,11 @@ class FaultTest {
                 usual.keys(),
                 6,
                 300,
-                10 * millis,
+                10 * MILLIS,
                 4_096,
                 100,
-                new Scenario.Weather(millis / 2, 0.1, 0, 0, 0),
-                new Scenario.Troubles(200 * millis, 0, 100 * millis, 0, 30 * millis),
+                weather,
+                troubles,
                 Pace.VARIED,
                 Scenario.Upkeep.WITHOUT_HINTS,
                 Turnover.NONE,
@@ -69,7 +82,7 @@ class FaultTest {
     static Stream<Pair> pairs() {
         return Stream.of(
                 new Pair(Fault.KEEPS_INCARNATION, Rule.DOTS_ARE_UNIQUE),
-                new Pair(Fault.KEEPS_BIRTH, Rule.NO_WRITE_LOST),
+                new Pair(Fault.KEEPS_BIRTH, Rule.NO_WRITE_LOST, Plot.ROT),
                 new Pair(Fault.DROPS_WRITE_BACK, Rule.NO_READ_GOES_BACK),
                 new Pair(Fault.IGNORES_MERGES, Rule.REPLICAS_CONVERGE),
                 new Pair(Fault.COUNTS_FALLBACK, Rule.NO_STALE_READ),
@@ -77,7 +90,7 @@ class FaultTest {
                 new Pair(Fault.ACKNOWLEDGES_EARLY, Rule.NO_STALE_READ),
                 new Pair(Fault.MERGES_BY_WALL_CLOCK, Rule.NO_WRITE_LOST),
                 new Pair(Fault.MERGES_BY_WALL_CLOCK, Rule.NO_NODE_BREAKS),
-                new Pair(Fault.TRUSTS_UNVERIFIED, Rule.NO_STALE_READ),
+                new Pair(Fault.TRUSTS_UNVERIFIED, Rule.NO_STALE_READ, Plot.ROT),
                 new Pair(Fault.FORGETS_FORWARDED, Rule.NO_SIBLING_INVENTED),
                 new Pair(Fault.DENIES_FORWARDED, Rule.NOTHING_DONE_IS_NOTHING),
                 new Pair(Fault.INVENTS_EVIDENCE, Rule.EVIDENCE_COUNTS),
