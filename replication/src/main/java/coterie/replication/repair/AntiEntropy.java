@@ -18,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -36,7 +37,7 @@ public final class AntiEntropy {
     /** The most exchanges of one shard under way. */
     static final int MAX_EXCHANGES = 64;
 
-    /** The most of them that have gone beyond the trees. */
+    /** The most of them that have gone beyond the roots. */
     static final int MAX_COSTLY = 4;
 
     /** How often what is owed is tried again. */
@@ -48,7 +49,7 @@ public final class AntiEntropy {
     private final ShardContext shard;
     private final List<PartitionId> partitions;
     private final Map<Pair, Partnership> partnerships = new TreeMap<>();
-    private final Set<Pair> urgent = new LinkedHashSet<>();
+    private final SequencedSet<Pair> urgent = new LinkedHashSet<>();
     private final Deque<Pair> scheduled = new ArrayDeque<>();
     private final Set<Pair> running = new TreeSet<>();
     private final Map<Pair, Runnable> waitingForRoom = new LinkedHashMap<>();
@@ -252,12 +253,7 @@ public final class AntiEntropy {
     }
 
     private @Nullable Pair next() {
-        var first = urgent.stream().findFirst();
-        if (first.isPresent()) {
-            urgent.remove(first.get());
-            return first.get();
-        }
-        return scheduled.poll();
+        return urgent.isEmpty() ? scheduled.poll() : urgent.removeFirst();
     }
 
     private Partnership partnership(Pair pair) {
@@ -276,27 +272,29 @@ public final class AntiEntropy {
         new Exchange(
                         repair,
                         partnership.common,
-                        costlyPart -> {
-                            waitingForRoom.put(pair, costlyPart);
-                            letOn();
-                        },
+                        later -> letsOn(pair, later),
                         result -> ended(pair, epoch, result))
                 .start();
     }
 
-    /**
-     * Lets on who waits, as far as there is room: one of a partition at a time, for what one peer
-     * brings another one need not bring again.
-     */
+    private boolean letsOn(Pair pair, Runnable later) {
+        boolean hasTurn = pair.equals(costly.get(pair.partition())) || takesRoom(pair);
+        if (!hasTurn) {
+            waitingForRoom.put(pair, later);
+        }
+        return hasTurn;
+    }
+
+    /** One of a partition at a time, for what one peer brings another one need not bring again. */
+    private boolean takesRoom(Pair pair) {
+        return costly.size() < MAX_COSTLY && costly.putIfAbsent(pair.partition(), pair) == null;
+    }
+
     private void letOn() {
         for (Pair pair : List.copyOf(waitingForRoom.keySet())) {
             // One that is let on may end at once, and let on others before this loop comes to them.
-            Runnable costlyPart = waitingForRoom.get(pair);
-            if (costlyPart != null
-                    && costly.size() < MAX_COSTLY
-                    && costly.putIfAbsent(pair.partition(), pair) == null) {
-                waitingForRoom.remove(pair);
-                costlyPart.run();
+            if (waitingForRoom.containsKey(pair) && takesRoom(pair)) {
+                waitingForRoom.remove(pair).run();
             }
         }
     }

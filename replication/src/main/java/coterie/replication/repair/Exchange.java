@@ -47,7 +47,7 @@ public final class Exchange {
 
     private final RepairContext repair;
     private final CommonRecords common;
-    private final Consumer<Runnable> admission;
+    private final Admission admission;
     private final Consumer<Result> listener;
     private final Deque<Run> runs = new ArrayDeque<>();
     private final List<DifferingKeys> toRepair = new ArrayList<>();
@@ -68,18 +68,33 @@ public final class Exchange {
 
     /**
      * @param common what is compared with whom
-     * @param admission runs what it is given when there is room for the costly part of an exchange
+     * @param admission is asked where the roots differ
      * @param listener hears of the end, once
      */
     public Exchange(
             RepairContext repair,
             CommonRecords common,
-            Consumer<Runnable> admission,
+            Admission admission,
             Consumer<Result> listener) {
         this.repair = repair;
         this.common = common;
         this.admission = admission;
         this.listener = listener;
+    }
+
+    /** Has exchanges take turns at what lies beyond the roots, since that is what costs. */
+    @FunctionalInterface
+    public interface Admission {
+
+        /** For an exchange whose owner has few at a time. */
+        Admission AT_ONCE = _ -> true;
+
+        /**
+         * Whether this exchange has its turn, which lasts until its end.
+         *
+         * @param later is run when the turn has come, if it has not yet
+         */
+        boolean letsOn(Runnable later);
     }
 
     /** Why it ended. */
@@ -124,7 +139,8 @@ public final class Exchange {
             Ending ending, long commit, long askedAtNanos, int repaired, int falseRepairs) {}
 
     public void start() {
-        new TreeComparison(repair, common, this::begin).start();
+        new TreeComparison(repair, common, () -> admission.letsOn(this::start), this::begin)
+                .start();
     }
 
     private void begin(TreeComparison.Result result) {
@@ -137,7 +153,7 @@ public final class Exchange {
                 } else {
                     suspects = compared.leaves();
                     runs.addAll(suspects.runs());
-                    admission.accept(this::letOn);
+                    nextRuns();
                 }
             }
             case TreeComparison.Untrusted _ -> {
@@ -148,35 +164,6 @@ public final class Exchange {
                     repair.rebuild().whole(common.partition(), this::start);
                 }
             }
-            case TreeComparison.Broken broken -> end(broken.ending());
-        }
-    }
-
-    /** There is room for what costs. Where that took a while, the trees tell what is left of it. */
-    private void letOn() {
-        long waitedNanos = repair.shard().environment().nanos() - askedAtNanos;
-        if (waitedNanos > PAUSE_NANOS) {
-            new TreeComparison(repair, common, this::letOn).start();
-        } else {
-            nextRuns();
-        }
-    }
-
-    private void letOn(TreeComparison.Result result) {
-        switch (result) {
-            case TreeComparison.Compared compared -> {
-                commit = compared.commit();
-                askedAtNanos = compared.askedAtNanos();
-                suspects = compared.leaves();
-                runs.clear();
-                runs.addAll(suspects.runs());
-                if (suspects.isEmpty()) {
-                    end(Ending.VERIFIED);
-                } else {
-                    nextRuns();
-                }
-            }
-            case TreeComparison.Untrusted _ -> end(Ending.NOT_COMPARABLE);
             case TreeComparison.Broken broken -> end(broken.ending());
         }
     }
@@ -252,7 +239,7 @@ public final class Exchange {
     }
 
     private void lookAgain() {
-        new TreeComparison(repair, common, this::judge).start();
+        new TreeComparison(repair, common, () -> true, this::judge).start();
     }
 
     /** All keys are repaired: do the trees say so? */

@@ -15,6 +15,7 @@ import coterie.storage.merkle.VersionDigest;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +31,7 @@ final class TreeComparison extends Operation {
     static final long TIMEOUT_NANOS = 5_000_000_000L;
 
     private final CommonRecords common;
+    private final BooleanSupplier mayDescend;
     private final Consumer<Result> listener;
     private final TreeShape shape;
     private final Deque<Node> unasked = new ArrayDeque<>();
@@ -38,9 +40,18 @@ final class TreeComparison extends Operation {
     private int inFlight;
     private long commit;
 
-    TreeComparison(RepairContext repair, CommonRecords common, Consumer<Result> listener) {
+    /**
+     * @param mayDescend is asked where the roots differ; if it says no, the comparison ends
+     * @param listener hears of any other end
+     */
+    TreeComparison(
+            RepairContext repair,
+            CommonRecords common,
+            BooleanSupplier mayDescend,
+            Consumer<Result> listener) {
         super(repair.shard(), TIMEOUT_NANOS);
         this.common = common;
+        this.mayDescend = mayDescend;
         this.listener = listener;
         this.shape = repair.treeShape();
         this.askedAtNanos = shard().environment().nanos();
@@ -141,6 +152,10 @@ final class TreeComparison extends Operation {
                 finish(new Broken(Exchange.Ending.NOT_COMPARABLE));
             } else if (!addsUp(digests)) {
                 finish(new Broken(Exchange.Ending.GARBAGE));
+            } else if (level == 0
+                    && !digests.children().equals(children)
+                    && !mayDescend.getAsBoolean()) {
+                end();
             } else {
                 inFlight--;
                 descend(digests.children());

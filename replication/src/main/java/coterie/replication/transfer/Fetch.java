@@ -192,7 +192,7 @@ final class Fetch {
         new Exchange(
                         repair,
                         common,
-                        Runnable::run,
+                        Exchange.Admission.AT_ONCE,
                         result -> {
                             boolean isVerified = result.ending() == Exchange.Ending.VERIFIED;
                             if (isVerified && !isOver()) {

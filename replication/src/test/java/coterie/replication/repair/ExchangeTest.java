@@ -41,7 +41,11 @@ class ExchangeTest {
     }
 
     private void exchange() {
-        new Exchange(stage.one().repair(), stage.common(partition), Runnable::run, results::add)
+        new Exchange(
+                        stage.one().repair(),
+                        stage.common(partition),
+                        Exchange.Admission.AT_ONCE,
+                        results::add)
                 .start();
     }
 

@@ -53,7 +53,11 @@ class RefillTest {
         PartitionId partition = partition(stage);
         List<Exchange.Result> results = new ArrayList<>();
 
-        new Exchange(stage.one().repair(), stage.common(partition), Runnable::run, results::add)
+        new Exchange(
+                        stage.one().repair(),
+                        stage.common(partition),
+                        Exchange.Admission.AT_ONCE,
+                        results::add)
                 .start();
         stage.pass(AGES_MILLIS);
 

@@ -62,6 +62,22 @@ class RepairLimitsTest {
         assertThat(partitionsListed(stage)).hasSize(8);
     }
 
+    @Test
+    void anExchangeThatWaitsForItsTurnHasAskedForItsRootAlone() {
+        Stage stage = new Stage(2, 8);
+        stage.storeAll(stage.two(), IntStream.range(0, 64).mapToObj(Stage::key).toList());
+        stage.distort(message -> message instanceof RepairReply.Versions ? null : message);
+
+        stage.one().shard().antiEntropy().startRound(1);
+        stage.pass(1_000);
+
+        List<PartitionId> letOn = partitionsListed(stage);
+        assertThat(stage.said(Stage.ONE, RepairRequest.TreeNode.class))
+                .filteredOn(question -> !letOn.contains(question.partition()))
+                .extracting(RepairRequest.TreeNode::level)
+                .containsExactly(0, 0, 0, 0);
+    }
+
     private static List<PartitionId> partitionsListed(Stage stage) {
         return stage.said(Stage.ONE, RepairRequest.LeafVersions.class).stream()
                 .map(RepairRequest.LeafVersions::partition)
@@ -127,7 +143,11 @@ class RepairLimitsTest {
         PartitionId partition = stage.ring().partitioner().of(key);
         List<Exchange.Result> results = new ArrayList<>();
 
-        new Exchange(stage.one().repair(), stage.common(partition), Runnable::run, results::add)
+        new Exchange(
+                        stage.one().repair(),
+                        stage.common(partition),
+                        Exchange.Admission.AT_ONCE,
+                        results::add)
                 .start();
         stage.pass(1_000);
 
