@@ -44,6 +44,11 @@ final class DifferingLeaves {
         return differing.isEmpty();
     }
 
+    /** Whether more differ than are equal and may hold records. */
+    boolean areMost() {
+        return differing.cardinality() > equal.cardinality();
+    }
+
     /** Keeps those that differed in an earlier comparison, too. */
     void retain(DifferingLeaves earlier) {
         equal.or(differing);

@@ -4,7 +4,11 @@ import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.message.Reply;
 import coterie.replication.repair.DifferingLeaves.Run;
 import coterie.replication.shard.Event;
+import coterie.replication.shard.ShardContext;
+import coterie.ring.Epoch;
 import coterie.ring.Key;
+import coterie.storage.Owed;
+import coterie.storage.StoredRecord;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -23,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * equal lists was equal, and the rest was merged on both sides, durably. That is what {@link
  * Result#commit} stands for, and it is reached under any load; to wait for a moment at which the
  * roots are equal would be to wait for ever where clients never stop to write.
+ *
+ * <p>A shard that started empty and differs in most leaves first copies the peer's records in
+ * pages: that takes one scan, where the lists take two and then a question for each key.
  *
  * <p>Where a leaf still differs afterwards, though its keys did not or have been repaired, one of
  * the trees is not that of its records: both sides compute the leaf anew.
@@ -47,6 +54,7 @@ public final class Exchange {
 
     private final RepairContext repair;
     private final CommonRecords common;
+    private final Epoch epoch;
     private final Admission admission;
     private final Consumer<Result> listener;
     private final Deque<Run> runs = new ArrayDeque<>();
@@ -59,6 +67,7 @@ public final class Exchange {
     private DifferingLeaves suspects = new DifferingLeaves();
     private int looksAfterwards;
     private boolean rebuilt;
+    private boolean copied;
     private long commit;
     private long askedAtNanos;
     private int repaired;
@@ -78,6 +87,7 @@ public final class Exchange {
             Consumer<Result> listener) {
         this.repair = repair;
         this.common = common;
+        this.epoch = repair.shard().epoch();
         this.admission = admission;
         this.listener = listener;
     }
@@ -150,6 +160,9 @@ public final class Exchange {
                 askedAtNanos = compared.askedAtNanos();
                 if (compared.isEqual()) {
                     end(Ending.VERIFIED);
+                } else if (!copied && compared.leaves().areMost() && isRefill()) {
+                    copied = true;
+                    copy(null);
                 } else {
                     suspects = compared.leaves();
                     runs.addAll(suspects.runs());
@@ -165,6 +178,37 @@ public final class Exchange {
                 }
             }
             case TreeComparison.Broken broken -> end(broken.ending());
+        }
+    }
+
+    /** While the ring changes, a peer gives pages to new replicas alone. */
+    private boolean isRefill() {
+        ShardContext shard = repair.shard();
+        Owed owed = new Owed(common.partition(), common.peer(), Owed.Reason.EMPTY_START);
+        return shard.engine().owed().containsKey(owed) && !shard.rings().topology().isChanging();
+    }
+
+    private void copy(@Nullable Key after) {
+        new FetchedPage(repair.shard(), common, StoredRecord.MAX_COPIES, after, this::copied)
+                .start();
+    }
+
+    /**
+     * The comparison alone decides, so it begins anew however the copying ends; by another ring it
+     * would prove nothing.
+     */
+    private void copied(@Nullable FetchedPage page) {
+        if (page != null) {
+            for (int i = 0; i < page.changedHere(); i++) {
+                repaired++;
+                repair.shard().happened(Event.KEY_REPAIRED);
+            }
+            Key after = page.resumeAfter();
+            page.pay(after == null ? this::start : () -> copy(after));
+        } else if (epoch.equals(repair.shard().epoch())) {
+            start();
+        } else {
+            end(Ending.REFUSED);
         }
     }
 

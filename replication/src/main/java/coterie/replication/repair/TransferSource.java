@@ -9,13 +9,14 @@ import coterie.replication.shard.Holders;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
-import coterie.ring.PartitionId;
 import coterie.storage.Expected;
 import coterie.storage.Held;
 import coterie.storage.Hint;
 import coterie.storage.Scan;
 import coterie.storage.StoredRecord;
 import coterie.storage.merkle.TreeQuery;
+import coterie.storage.merkle.TreeView;
+import coterie.storage.merkle.VersionDigest;
 import coterie.storage.version.CausalContext;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -23,8 +24,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The asked side of a transfer: gives the records of a partition to a new replica of it, and says
- * which versions it does not hold to whoever wants to hand theirs over.
+ * The asked side of a transfer: gives the records of a partition to a new or empty replica of it,
+ * and says which versions it does not hold to whoever wants to hand theirs over.
  */
 final class TransferSource {
 
@@ -33,6 +34,9 @@ final class TransferSource {
 
     /** About what it costs to look for one version. */
     private static final long LOOK_BYTES = 128;
+
+    /** A page takes no more of the budget, so that it is paid before its asker gives up. */
+    private static final long PAGES_PER_SECOND = 4;
 
     private final ShardContext shard;
     private final Completeness completeness;
@@ -43,11 +47,15 @@ final class TransferSource {
     }
 
     /**
-     * Whether the node may have the records: this one is an old replica, and the other is to have
-     * just these when the change that has begun comes to its end.
+     * Whether the node may have the records. In a settled ring they are those that both hold. Else
+     * this one is an old replica, and the other is to have just these when the change comes to its
+     * end.
      */
     boolean serves(NodeId from, RepairRequest.FetchRecords fetch) {
         Holders holders = shard.holders();
+        if (!shard.rings().topology().isChanging()) {
+            return holders.commonCopies(fetch.partition(), from).contains(fetch.minCopies());
+        }
         int place = holders.besides(fetch.partition()).indexOf(from);
         return holders.isBeginning()
                 && holders.now(fetch.partition()).contains(shard.self())
@@ -57,38 +65,54 @@ final class TransferSource {
 
     /** Answers a request that it serves. */
     void fetched(NodeId from, RepairRequest.FetchRecords fetch) {
-        if (fetch.after() != null) {
+        if (fetch.after() == null) {
+            lookAtRoots(from, fetch, new ArrayList<>());
+        } else {
             scan(from, fetch);
-            return;
         }
-        PartitionId partition = fetch.partition();
-        shard.engine()
-                .tree(
-                        TreeQuery.root(partition, fetch.minCopies()),
-                        all ->
-                                shard.engine()
-                                        .tree(
-                                                TreeQuery.root(partition, fetch.maxCopies() + 1),
-                                                more -> {
-                                                    if (all != null
-                                                            && more != null
-                                                            && all.trusted()
-                                                            && more.trusted()
-                                                            && all.own().equals(more.own())) {
-                                                        answer(from, fetch, List.of(), null, 0);
-                                                    } else {
-                                                        scan(from, fetch);
-                                                    }
-                                                }));
+    }
+
+    private void lookAtRoots(NodeId from, RepairRequest.FetchRecords fetch, List<TreeView> roots) {
+        List<Integer> copies = List.of(1, fetch.minCopies(), fetch.maxCopies() + 1);
+        if (roots.size() < copies.size()) {
+            TreeQuery next = TreeQuery.root(fetch.partition(), copies.get(roots.size()));
+            shard.engine()
+                    .tree(
+                            next,
+                            root -> {
+                                if (root == null || !root.trusted()) {
+                                    scan(from, fetch);
+                                } else {
+                                    roots.add(root);
+                                    lookAtRoots(from, fetch, roots);
+                                }
+                            });
+        } else if (isWorthAScan(roots.get(0), roots.get(1), roots.get(2))) {
+            scan(from, fetch);
+        } else {
+            answer(from, fetch, List.of(), null, 0);
+        }
+    }
+
+    /**
+     * A scan reads all records of the partition, so it does not pay for none, or for a few among
+     * others of fewer copies. The comparison that follows finds those.
+     *
+     * @param all the tree of all records
+     * @param least of those with the least number of copies that is asked for, or more
+     * @param beyond of those with more than is asked for
+     */
+    private static boolean isWorthAScan(TreeView all, TreeView least, TreeView beyond) {
+        boolean areNone = least.own().equals(beyond.own());
+        boolean areFew = least.children().stream().anyMatch(VersionDigest::isNone);
+        boolean areAmongOthers = !all.own().equals(least.own());
+        return !areNone && !(areFew && areAmongOthers);
     }
 
     private void scan(NodeId from, RepairRequest.FetchRecords fetch) {
-        Scan scan =
-                new Scan(
-                        fetch.partition(),
-                        fetch.after(),
-                        RepairRequest.MAX_RECORDS,
-                        RepairRequest.RECORDS_BYTES);
+        long share = shard.budget().bytesPerSecond() / PAGES_PER_SECOND;
+        int bytes = Math.clamp(share, 1, RepairRequest.RECORDS_BYTES);
+        Scan scan = new Scan(fetch.partition(), fetch.after(), RepairRequest.MAX_RECORDS, bytes);
         shard.engine()
                 .scan(
                         scan,
@@ -145,7 +169,7 @@ final class TransferSource {
     }
 
     private void later(NodeId to, Reply reply, long costBytes) {
-        long wait = shard.budget().spend(costBytes);
+        long wait = shard.budget().spendWithin(costBytes, FetchedPage.TIMEOUT_NANOS / 2);
         if (wait > 0) {
             shard.environment().after(wait, () -> shard.reply(to, reply));
         } else {

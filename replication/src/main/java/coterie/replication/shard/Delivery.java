@@ -5,6 +5,7 @@ import coterie.replication.message.Reply;
 import coterie.replication.message.Request;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
+import coterie.storage.Change;
 import coterie.storage.Merge;
 import coterie.storage.SharedRecord;
 import coterie.storage.UpdateListener;
@@ -28,6 +29,7 @@ public abstract class Delivery extends Operation {
 
     private int underWay;
     private boolean isPausing;
+    private int changedHere;
 
     protected Delivery(ShardContext shard, long timeoutNanos) {
         super(shard, timeoutNanos);
@@ -38,6 +40,11 @@ public abstract class Delivery extends Operation {
      * a pause has.
      */
     protected abstract void goOn();
+
+    /** How many records told this node something new. */
+    public final int changedHere() {
+        return changedHere;
+    }
 
     /** Whether another record may be brought now. */
     protected final boolean hasRoom() {
@@ -106,6 +113,9 @@ public abstract class Delivery extends Operation {
                                 if (outcome.equals(OVERLOADED)) {
                                     after(OVERLOAD_PAUSE_NANOS, () -> merge(key, record, told));
                                 } else {
+                                    if (outcome instanceof UpdateOutcome.Durable(Change.Store _)) {
+                                        changedHere++;
+                                    }
                                     told.accept(outcome instanceof UpdateOutcome.Durable);
                                 }
                             }

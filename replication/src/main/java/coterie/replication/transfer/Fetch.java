@@ -2,6 +2,7 @@ package coterie.replication.transfer;
 
 import coterie.replication.repair.CommonRecords;
 import coterie.replication.repair.Exchange;
+import coterie.replication.repair.FetchedPage;
 import coterie.replication.repair.RepairContext;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
@@ -13,6 +14,7 @@ import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.Owed;
 import coterie.storage.OwedChange;
+import coterie.storage.StoredRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -133,10 +135,16 @@ final class Fetch {
         NodeId from = untried.getFirst();
         source = from;
         progress.run();
-        new FetchedPage(shard, arrival, from, after, page -> copied(page, listener)).start();
+        CommonRecords records = new CommonRecords(partition(), from, arrival.place() + 1);
+        int maxCopies = Math.min(arrival.formerPlace(), StoredRecord.MAX_COPIES);
+        new FetchedPage(shard, records, maxCopies, after, page -> copied(page, listener)).start();
     }
 
     private void copied(@Nullable FetchedPage page, Consumer<Boolean> listener) {
+        if (isOver()) {
+            listener.accept(false);
+            return;
+        }
         if (page == null) {
             shard.happened(Event.FETCH_TRIED_NEXT);
             untried.removeFirst();
@@ -150,17 +158,7 @@ final class Fetch {
         keysOfAll = after == null ? keys : Math.max(keys, (long) (keys / shareBefore(after)));
         progress.run();
         isCopied = after == null;
-        long wait = page.keys() == 0 ? 0 : shard.budget().spendOnWrite(page.costBytes());
-        shard.environment()
-                .after(
-                        wait,
-                        () -> {
-                            if (isCopied) {
-                                compare(listener);
-                            } else {
-                                copy(listener);
-                            }
-                        });
+        page.pay(isCopied ? () -> compare(listener) : () -> copy(listener));
     }
 
     /** Hashes are spread evenly, so what share of them is behind tells what share of the keys. */

@@ -3,16 +3,24 @@ package coterie.replication.repair;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.Stage;
+import coterie.replication.agreed.AgreedState;
 import coterie.replication.message.RepairReply;
 import coterie.replication.message.RepairRequest;
+import coterie.replication.message.Reply;
+import coterie.replication.message.Request;
 import coterie.replication.repair.Exchange.Ending;
+import coterie.replication.shard.Event;
 import coterie.ring.Key;
+import coterie.ring.Membership;
 import coterie.ring.PartitionId;
+import coterie.storage.Owed;
+import coterie.storage.OwedChange;
 import coterie.storage.merkle.TreeShape;
 import coterie.storage.version.Content;
 import coterie.storage.version.Siblings;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -49,22 +57,96 @@ class RefillTest {
 
     /** The same after an exchange, which must have brought all that was lacking. */
     private static Stage exchanged(long budgetBytes, IntPredicate isLacking) {
-        Stage stage = staged(budgetBytes, isLacking);
-        PartitionId partition = partition(stage);
-        List<Exchange.Result> results = new ArrayList<>();
+        return exchanged(staged(budgetBytes, isLacking), isLacking);
+    }
 
-        new Exchange(
-                        stage.one().repair(),
-                        stage.common(partition),
-                        Exchange.Admission.AT_ONCE,
-                        results::add)
+    /** As {@link #staged}, and n1 knows that it has started empty. */
+    private static Stage owing(long budgetBytes, IntPredicate isLacking) {
+        Stage stage = staged(budgetBytes, isLacking);
+        Owed owed = new Owed(partition(stage), Stage.TWO, Owed.Reason.EMPTY_START);
+        stage.one().engine().change(new OwedChange.AcknowledgeStart(List.of(owed)), () -> {});
+        stage.pass(100);
+        return stage;
+    }
+
+    private static List<Exchange.Result> begun(Stage stage) {
+        List<Exchange.Result> results = new ArrayList<>();
+        CommonRecords common = stage.common(partition(stage));
+        new Exchange(stage.one().repair(), common, Exchange.Admission.AT_ONCE, results::add)
                 .start();
+        return results;
+    }
+
+    private static Stage exchanged(Stage stage, IntPredicate isLacking) {
+        List<Exchange.Result> results = begun(stage);
         stage.pass(AGES_MILLIS);
 
         assertThat(results).extracting(Exchange.Result::ending).containsExactly(Ending.VERIFIED);
         assertThat(results.getFirst().repaired())
                 .isEqualTo(IntStream.range(0, KEYS).filter(isLacking).count());
         return stage;
+    }
+
+    @Test
+    void aReplicaThatStartedEmptyCopiesPagesAndCountsWhatWasNew() {
+        IntPredicate most = place -> place % 10 > 0;
+
+        Stage stage = exchanged(owing(PLENTY, most), most);
+
+        assertThat(stage.said(Stage.ONE, RepairRequest.FetchRecords.class)).hasSize(3);
+        assertThat(stage.said(Stage.ONE, RepairRequest.LeafVersions.class)).isEmpty();
+        assertThat(stage.said(Stage.ONE, Request.Read.class)).isEmpty();
+        assertThat(stage.count(Event.KEY_REPAIRED)).isEqualTo(KEYS / 10 * 9);
+    }
+
+    /** As with its second peer, or where its folder was put back from a recent copy. */
+    @Test
+    void oneThatLacksLittleCopiesNothing() {
+        IntPredicate few = place -> place % 10 == 0;
+
+        Stage stage = exchanged(owing(PLENTY, few), few);
+
+        assertThat(stage.said(Stage.ONE, RepairRequest.FetchRecords.class)).isEmpty();
+    }
+
+    /** A node of 5c7f553 gives pages only while the ring changes. */
+    @Test
+    void aPeerThatGivesNoPagesIsAskedOnceAndThenForLists() {
+        Stage stage = owing(PLENTY, _ -> true);
+        stage.distort(message ->
+                message instanceof RepairReply.Records page
+                        ? new Reply.Refused(page.id(), page.epoch(), Reply.Reason.MISDIRECTED)
+                        : message);
+
+        exchanged(stage, _ -> true);
+
+        assertThat(stage.said(Stage.ONE, RepairRequest.FetchRecords.class)).hasSize(1);
+    }
+
+    /** Even one record takes longer to pay than the asker waits. */
+    @Test
+    void pagesOnATinyBudgetComeInTime() {
+        Stage stage = exchanged(owing(48, _ -> true), _ -> true);
+
+        assertThat(stage.said(Stage.ONE, RepairRequest.LeafVersions.class)).isEmpty();
+        assertThat(stage.said(Stage.TWO, RepairReply.Records.class))
+                .allSatisfy(page -> assertThat(page.records()).hasSizeLessThanOrEqualTo(1));
+    }
+
+    @Test
+    void aChangeOfTheRingEndsTheCopyingAndItsExchange() {
+        Stage stage = owing(PLENTY, _ -> true);
+        List<Exchange.Result> results = begun(stage);
+        while (stage.said(Stage.ONE, RepairRequest.FetchRecords.class).isEmpty()) {
+            assertThat(results).isEmpty();
+            stage.pass(1);
+        }
+
+        Membership now = stage.one().context().rings().agreed().membership();
+        Membership next = now.goingOnAt(Stage.EPOCH);
+        stage.one().shard().adopt(new AgreedState(next, new TreeMap<>(), new TreeMap<>()));
+
+        assertThat(results).extracting(Exchange.Result::ending).containsExactly(Ending.REFUSED);
     }
 
     /** Most keys have a leaf to themselves, and each run is looked at twice. */

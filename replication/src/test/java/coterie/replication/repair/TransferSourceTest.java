@@ -12,12 +12,14 @@ import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
+import coterie.ring.Partitioner;
 import coterie.storage.Expected;
 import coterie.storage.SharedRecord;
 import coterie.storage.StoredRecord;
 import coterie.storage.merkle.VersionDigest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -97,7 +99,41 @@ class TransferSourceTest {
     }
 
     @Test
-    void nobodyGetsRecordsWhileNoChangeHasBegun() {
+    void inASettledRingAReplicaGetsTheRecordsThatBothHoldAndNoOthers() {
+        int common = commonCopies();
+
+        assertThat(ask("n2", fetch(common, null))).isInstanceOf(RepairReply.Records.class);
+        assertRefused(ask("n2", fetch(common - 1, null)));
+        assertRefused(ask("stranger", fetch(common, null)));
+    }
+
+    /** Of n1 and n2. */
+    private int commonCopies() {
+        List<NodeId> replicas =
+                troupe.membership().ring().preferenceList(PARTITION, MOST).primaries();
+        return Math.max(replicas.indexOf(Stage.ONE), replicas.indexOf(Stage.TWO)) + 1;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 0, 1", "1, 1, 0", "200, 1, 200"})
+    void aFewRecordsAmongOthersAreLeftToTheComparison(int wanted, int others, int given) {
+        Partitioner partitioner = troupe.membership().ring().partitioner();
+        List<Key> keys =
+                IntStream.range(0, 10_000)
+                        .mapToObj(Stage::key)
+                        .filter(key -> partitioner.of(key).equals(PARTITION))
+                        .toList();
+        for (int i = 0; i < wanted + others; i++) {
+            troupe.store("n1", keys.get(i), Stage.written(1), i < wanted ? MOST : 1);
+        }
+
+        RepairReply.Records page = (RepairReply.Records) ask("n2", fetch(commonCopies(), null));
+
+        assertThat(page.records()).hasSize(given);
+    }
+
+    @Test
+    void aNewReplicaGetsRecordsOnlyInTheFirstStepOfItsChange() {
         assertRefused(ask("n2", fetch(1, null)));
         begin();
         troupe.advance();

@@ -226,6 +226,7 @@ class RequestsAcrossEpochsTest {
     void aJoinerThatHoldsNothingIsBelievedAtOnce() {
         readFromTheJoinerAlone(Siblings.NONE);
 
+        assertThat(sentTo(leaver())).isEmpty();
         assertThat(read).hasSize(1).first().isInstanceOf(ReadOutcome.Read.class);
     }
 

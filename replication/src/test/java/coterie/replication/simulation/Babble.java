@@ -55,6 +55,7 @@ final class Babble {
                             leaves.lastLeaf());
             case RepairReply.TreeDigests digests -> answer(digests);
             case RepairReply.Versions versions -> answer(versions);
+            case RepairReply.Records page -> answer(page);
             case RepairReply.Collected collected ->
                     new RepairReply.Rehashed(collected.id(), collected.epoch());
             case Request<?> _,
@@ -108,6 +109,13 @@ final class Babble {
                             digests.children());
             default -> new RepairReply.Rehashed(digests.id(), digests.epoch());
         };
+    }
+
+    /** Records that come twice are out of order. */
+    private static RepairReply answer(RepairReply.Records page) {
+        List<RepairReply.Copy> twice = new ArrayList<>(page.records());
+        twice.addAll(page.records());
+        return new RepairReply.Records(page.id(), page.epoch(), twice, page.resumeAfter());
     }
 
     private RepairReply answer(RepairReply.Versions versions) {

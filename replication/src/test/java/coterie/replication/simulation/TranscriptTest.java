@@ -229,7 +229,7 @@ class TranscriptTest {
         cluster.recordKey();
 
         cluster.start("n2");
-        cluster.pass(50);
+        cluster.pass(16);
         cluster.read("n1", 2, 2);
         cluster.rest();
         cluster.read("n1", 2, 2);

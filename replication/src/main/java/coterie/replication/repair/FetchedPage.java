@@ -1,4 +1,4 @@
-package coterie.replication.transfer;
+package coterie.replication.repair;
 
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.message.RepairReply;
@@ -7,18 +7,16 @@ import coterie.replication.shard.Calls;
 import coterie.replication.shard.Delivery;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
-import coterie.ring.Arrival;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.Scan;
-import coterie.storage.StoredRecord;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Fetches one page of a partition's records from an old replica, and merges them in here. */
-final class FetchedPage extends Delivery implements Calls.Asker<RepairReply.Records> {
+/** Fetches one page of a partition's records from another replica, and merges them in here. */
+public final class FetchedPage extends Delivery implements Calls.Asker<RepairReply.Records> {
 
     /** For an answer, which the budget of the other side may hold back, and for what it brings. */
     static final long TIMEOUT_NANOS = 20_000_000_000L;
@@ -26,8 +24,8 @@ final class FetchedPage extends Delivery implements Calls.Asker<RepairReply.Reco
     /** What a record costs beside its values. */
     private static final long RECORD_BYTES = 256;
 
-    private final Arrival arrival;
-    private final NodeId source;
+    private final CommonRecords records;
+    private final int maxCopies;
     private final @Nullable Key after;
     private final Consumer<@Nullable FetchedPage> listener;
     private final Deque<RepairReply.Copy> waiting = new ArrayDeque<>();
@@ -37,56 +35,53 @@ final class FetchedPage extends Delivery implements Calls.Asker<RepairReply.Reco
     private long costBytes;
 
     /**
+     * @param records which ones, and from whom
+     * @param maxCopies those of more copies are left out
      * @param after the key at which the last page ended, or null to begin
      * @param listener hears of this once all is durable here, or of null where it came to nothing
      */
-    FetchedPage(
+    public FetchedPage(
             ShardContext shard,
-            Arrival arrival,
-            NodeId source,
+            CommonRecords records,
+            int maxCopies,
             @Nullable Key after,
             Consumer<@Nullable FetchedPage> listener) {
         super(shard, TIMEOUT_NANOS);
-        this.arrival = arrival;
-        this.source = source;
+        this.records = records;
+        this.maxCopies = maxCopies;
         this.after = after;
         this.listener = listener;
     }
 
     /** Where the next page begins, or null at the end of the partition. */
-    @Nullable Key resumeAfter() {
+    public @Nullable Key resumeAfter() {
         return resumeAfter;
     }
 
-    int keys() {
+    public int keys() {
         return keys;
     }
 
     /** Of their values. */
-    long bytes() {
+    public long bytes() {
         return bytes;
     }
 
-    /** What it is charged for. */
-    long costBytes() {
-        return costBytes;
+    /** Pays for it, and goes on when the budget allows. */
+    public void pay(Runnable next) {
+        shard().environment().after(keys == 0 ? 0 : shard().budget().spendOnWrite(costBytes), next);
     }
 
-    void start() {
+    public void start() {
         armDeadline();
-        if (!ask(source, this::question, this)) {
+        if (!ask(records.peer(), this::question, this)) {
             finish(null);
         }
     }
 
     private RepairRequest.FetchRecords question(long id) {
         return new RepairRequest.FetchRecords(
-                id,
-                shard().epoch(),
-                arrival.partition(),
-                arrival.place() + 1,
-                Math.min(arrival.formerPlace(), StoredRecord.MAX_COPIES),
-                after);
+                id, shard().epoch(), records.partition(), records.minCopies(), maxCopies, after);
     }
 
     @Override
@@ -117,7 +112,7 @@ final class FetchedPage extends Delivery implements Calls.Asker<RepairReply.Reco
     }
 
     private boolean isAfter(@Nullable Key last, Key key) {
-        return shard().rings().partitionOf(key).equals(arrival.partition())
+        return shard().rings().partitionOf(key).equals(records.partition())
                 && (last == null || Scan.ORDER.compare(last, key) < 0);
     }
 
@@ -144,6 +139,12 @@ final class FetchedPage extends Delivery implements Calls.Asker<RepairReply.Reco
 
     @Override
     public void failed(NodeId to, ReplicaState state) {
+        finish(null);
+    }
+
+    /** By the next ring the records may be none of this node's. */
+    @Override
+    protected void ringChanged() {
         finish(null);
     }
 
