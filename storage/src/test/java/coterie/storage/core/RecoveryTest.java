@@ -137,6 +137,16 @@ class RecoveryTest {
         shard.disk().checkRecovered();
     }
 
+    /** A killed process may have left the last entry in the page cache alone. */
+    @Test
+    void theTablesTakeNothingOfALogBeforeItIsSynced() {
+        ((SimulatedLog) disk().log()).failSyncs();
+
+        assertThatThrownBy(() -> recover(100_000, Integer.MAX_VALUE))
+                .hasMessage("the log cannot be synced");
+        assertThat(commits).isZero();
+    }
+
     @Test
     void aLogThatIsLostAfterOneHasBegunIsMissed() throws IOException {
         assertThatThrownBy(() -> recover(MEMORY_BYTES, 1)).isInstanceOf(IOException.class);

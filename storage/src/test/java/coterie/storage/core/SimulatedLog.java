@@ -26,6 +26,7 @@ final class SimulatedLog implements Segments {
     private final SortedMap<Integer, SimulatedSegment> segments = new TreeMap<>();
     private int failingWrites;
     private boolean storesFailing;
+    private boolean failsSyncs;
     private Runnable onFailure = () -> {};
     private @Nullable RandomGenerator dying;
     private boolean died;
@@ -68,6 +69,17 @@ final class SimulatedLog implements Segments {
         failingWrites = writes;
         storesFailing = stored;
         onFailure = failed;
+    }
+
+    /** From now on no segment can be synced without a write. */
+    void failSyncs() {
+        failsSyncs = true;
+    }
+
+    void synced() throws IOException {
+        if (failsSyncs) {
+            throw new IOException("the log cannot be synced");
+        }
     }
 
     /** How much of a write reaches the disk. */

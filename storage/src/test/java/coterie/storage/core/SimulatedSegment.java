@@ -56,7 +56,9 @@ final class SimulatedSegment implements Segment {
 
     /** What a crash has left here is on the disk. */
     @Override
-    public void sync() {}
+    public void sync() throws IOException {
+        log.synced();
+    }
 
     @Override
     public ByteBuffer read(long at, int length) {
