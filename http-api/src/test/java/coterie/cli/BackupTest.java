@@ -91,7 +91,7 @@ class BackupTest {
 
     @Test
     void aNodeComesBackFromABackupUnderLoadAndBreaksNoPromise() throws Exception {
-        try (ClusterHere cluster = new ClusterHere(folder, 3, quick())) {
+        try (ClusterHere cluster = new ClusterHere(folder, 3, quick()).withOwnId()) {
             fill(cluster.client());
             Canary canary = new Canary(cluster.client(), "canary", true);
             try (Load load = new Load(canary)) {
@@ -128,7 +128,7 @@ class BackupTest {
                 quick().flag(Setting.HINTS_MAX_AGE, "1s")
                         .flag(Setting.TOMBSTONES_MIN_AGE, "1100ms")
                         .flag(Setting.ANTI_ENTROPY_INTERVAL, "1s");
-        try (ClusterHere cluster = new ClusterHere(folder, 3, forgetful)) {
+        try (ClusterHere cluster = new ClusterHere(folder, 3, forgetful).withOwnId()) {
             Versioned<String> written = values(cluster.client()).add("k", "v").join();
             Path before = Files.move(backUp(cluster, 2), folder.resolve("before.zip"));
             values(cluster.client()).delete(written).join();
@@ -166,7 +166,7 @@ class BackupTest {
     void aWholeClusterComesBackElsewhereUnderANewIdFromSoManyBackups(int count) throws Exception {
         List<String> files = new ArrayList<>();
         JsonNode id;
-        try (ClusterHere cluster = new ClusterHere(folder, 3, quick())) {
+        try (ClusterHere cluster = new ClusterHere(folder, 3, quick()).withOwnId()) {
             fill(cluster.client());
             id = cluster.api(0).document("/v1/cluster").path("cluster");
             for (int node = 0; node < count; node++) {
@@ -204,7 +204,7 @@ class BackupTest {
 
     @Test
     void aDamagedBackupLeavesNoFolderAndAFailedOneNoFile() throws Exception {
-        try (ClusterHere cluster = new ClusterHere(folder, 1, quick())) {
+        try (ClusterHere cluster = new ClusterHere(folder, 1, quick()).withOwnId()) {
             fill(cluster.client());
             Path file = backUp(cluster, 0);
             byte[] whole = Files.readAllBytes(file);
@@ -226,8 +226,8 @@ class BackupTest {
     @Test
     void aWholeClusterIsExportedAndImportedThoughBothAreBrokenOff() throws Exception {
         Path dump = folder.resolve("dump");
-        try (ClusterHere from = new ClusterHere(folder, 3, quick());
-                ClusterHere to = new ClusterHere(folder.resolve("other"), 1, quick())) {
+        try (ClusterHere from = new ClusterHere(folder, 3, quick()).withOwnId();
+                ClusterHere to = new ClusterHere(folder.resolve("other"), 1, quick()).withOwnId()) {
             fill(from.client());
             assertThat(from.run(0, "export-all", dump).err()).contains("[2/2] strong b");
             ClusterExport export = Objects.requireNonNull(ClusterExport.in(dump));
@@ -254,7 +254,7 @@ class BackupTest {
     @Test
     void anExportHasKeysOfASingleCopyAndNamesAnIndexThatIsNotItsOwn() throws Exception {
         Path dump = folder.resolve("dump");
-        try (ClusterHere cluster = new ClusterHere(folder, 3, quick())) {
+        try (ClusterHere cluster = new ClusterHere(folder, 3, quick()).withOwnId()) {
             Bucket<String> single = values(cluster.client().with("Coterie-N", "1"));
             IntStream.range(0, KEYS).forEach(i -> single.add("k" + i, "v").join());
 
@@ -270,8 +270,9 @@ class BackupTest {
 
     @Test
     void backupsThatDoNotBelongThereAreRefused() throws Exception {
-        try (ClusterHere cluster = new ClusterHere(folder, 3, quick());
-                ClusterHere other = new ClusterHere(folder.resolve("other"), 1, quick())) {
+        try (ClusterHere cluster = new ClusterHere(folder, 3, quick()).withOwnId();
+                ClusterHere other =
+                        new ClusterHere(folder.resolve("other"), 1, quick()).withOwnId()) {
             String own = backUp(cluster, 2).toString();
             String foreign = backUp(other, 0).toString();
             assertThat(restoreWhole("n3", List.of(own, own)).err()).contains("of the same node");

@@ -6,6 +6,7 @@ import coterie.client.Coterie;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
+import coterie.ring.ClusterId;
 import coterie.server.LocalCluster;
 import coterie.server.ProcessShare;
 import coterie.server.StartException;
@@ -35,6 +36,18 @@ final class ClusterHere implements AutoCloseable {
                         Settings.from(sources.flag(Setting.STORAGE_SHARDS, "2")),
                         new ProcessShare(1, "test", broken::add));
         cluster.start();
+    }
+
+    /** Founders take an id of their own a moment after they have met, one after the other. */
+    ClusterHere withOwnId() {
+        int partitions = api(0).document("/v1/cluster").path("partitions").intValue();
+        String founding = ClusterId.of(cluster.nodes(), partitions).value();
+        for (String url : cluster.urls()) {
+            ProcessCluster.await(
+                    url + " knows the cluster's own id",
+                    () -> !new ApiClient(url).cluster().equals(founding));
+        }
+        return this;
     }
 
     String url(int node) {

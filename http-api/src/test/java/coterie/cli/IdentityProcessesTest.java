@@ -128,7 +128,10 @@ class IdentityProcessesTest {
         NodeUnderTest one = launch("one", "n1", 0, "--cluster", founders);
         NodeUnderTest two = launch("two", "n2", 1, "--cluster", founders);
         awaitReady(one, two);
+        // As a volume's snapshot does, since a running node replaces files while they are copied.
+        two.pause();
         copy("two", "copy");
+        two.resume();
 
         NodeUnderTest second = launch("copy", "n2", 2);
 
