@@ -36,6 +36,12 @@ final class OutgoingConnection {
      */
     static final int MOST_DRAWS = 16;
 
+    /**
+     * The longest pause before another draw. The peer deals connections to its loops in turn, so
+     * loops that drew in step would get each other's every time.
+     */
+    private static final long DRAW_PAUSE_NANOS = 4_000_000;
+
     private enum State {
         IDLE,
         CONNECTING,
@@ -96,18 +102,20 @@ final class OutgoingConnection {
         if (state == State.IDLE || state == State.WAITING) {
             cancelTimer();
             state = State.CONNECTING;
-            HostPort at = peer.address();
-            tried = at;
-            loop.context()
-                    .runOnContext(_ ->
-                            client.connect(Sockets.address(at))
-                                    .onComplete(
-                                            this::greet,
-                                            failure ->
-                                                    lost(
-                                                            "cannot connect: "
-                                                                    + failure.getMessage())));
+            connect();
         }
+    }
+
+    private void connect() {
+        HostPort at = peer.address();
+        tried = at;
+        loop.context()
+                .runOnContext(_ ->
+                        client.connect(Sockets.address(at))
+                                .onComplete(
+                                        this::greet,
+                                        failure ->
+                                                lost("cannot connect: " + failure.getMessage())));
     }
 
     /** Tries again at once, where it waited to do so later. */
@@ -248,9 +256,11 @@ final class OutgoingConnection {
         drawsLeft--;
         cancelTimer();
         socket = null;
-        state = State.IDLE;
+        state = State.CONNECTING;
         var _ = opened.close();
-        open();
+        timer =
+                loop.schedule(
+                        loop.environment().random().nextLong(DRAW_PAUSE_NANOS), this::connect);
     }
 
     private void ready(NetSocketInternal opened, Greeting greeting) {
