@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Where the quorum is a majority of primaries and the replies differ, the merge is written back
  * until R primaries hold it before the client hears of it, so that no later read of a majority can
  * miss it (Attiya, Bar-Noy and Dolev, "Sharing Memory Robustly in Message-Passing Systems", JACM
- * 1995). So it is where a newcomer has answered a strict read. Otherwise whoever was behind is
- * repaired after the answer.
+ * 1995). A strict read of any R writes back too if a joining node has answered it. Otherwise
+ * whoever was behind is repaired after the answer.
  */
 final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldReply> {
 
