@@ -193,22 +193,29 @@ public final class Exchange {
                 .start();
     }
 
+    private void copied(FetchedPage page) {
+        for (int i = 0; i < page.changedHere(); i++) {
+            repaired++;
+            repair.shard().happened(Event.KEY_REPAIRED);
+        }
+        if (page.isWhole()) {
+            page.pay(() -> copyOrCompare(page.resumeAfter()));
+        } else {
+            copyOrCompare(null);
+        }
+    }
+
     /**
      * The comparison alone decides, so it begins anew however the copying ends; by another ring it
      * would prove nothing.
      */
-    private void copied(@Nullable FetchedPage page) {
-        if (page != null) {
-            for (int i = 0; i < page.changedHere(); i++) {
-                repaired++;
-                repair.shard().happened(Event.KEY_REPAIRED);
-            }
-            Key after = page.resumeAfter();
-            page.pay(after == null ? this::start : () -> copy(after));
-        } else if (epoch.equals(repair.shard().epoch())) {
+    private void copyOrCompare(@Nullable Key resumeAfter) {
+        if (!epoch.equals(repair.shard().epoch())) {
+            end(Ending.REFUSED);
+        } else if (resumeAfter == null) {
             start();
         } else {
-            end(Ending.REFUSED);
+            copy(resumeAfter);
         }
     }
 

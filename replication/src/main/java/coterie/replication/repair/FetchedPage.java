@@ -27,9 +27,10 @@ public final class FetchedPage extends Delivery implements Calls.Asker<RepairRep
     private final CommonRecords records;
     private final int maxCopies;
     private final @Nullable Key after;
-    private final Consumer<@Nullable FetchedPage> listener;
+    private final Consumer<FetchedPage> listener;
     private final Deque<RepairReply.Copy> waiting = new ArrayDeque<>();
     private @Nullable Key resumeAfter;
+    private boolean isWhole;
     private int keys;
     private long bytes;
     private long costBytes;
@@ -38,19 +39,24 @@ public final class FetchedPage extends Delivery implements Calls.Asker<RepairRep
      * @param records which ones, and from whom
      * @param maxCopies those of more copies are left out
      * @param after the key at which the last page ended, or null to begin
-     * @param listener hears of this once all is durable here, or of null where it came to nothing
+     * @param listener hears of this once, when it has ended
      */
     public FetchedPage(
             ShardContext shard,
             CommonRecords records,
             int maxCopies,
             @Nullable Key after,
-            Consumer<@Nullable FetchedPage> listener) {
+            Consumer<FetchedPage> listener) {
         super(shard, TIMEOUT_NANOS);
         this.records = records;
         this.maxCopies = maxCopies;
         this.after = after;
         this.listener = listener;
+    }
+
+    /** Whether the page came, and all of it is durable here. */
+    public boolean isWhole() {
+        return isWhole;
     }
 
     /** Where the next page begins, or null at the end of the partition. */
@@ -75,7 +81,7 @@ public final class FetchedPage extends Delivery implements Calls.Asker<RepairRep
     public void start() {
         armDeadline();
         if (!ask(records.peer(), this::question, this)) {
-            finish(null);
+            finish(false);
         }
     }
 
@@ -88,7 +94,7 @@ public final class FetchedPage extends Delivery implements Calls.Asker<RepairRep
     public void answered(NodeId from, RepairReply.Records page) {
         if (!makesSense(page)) {
             shard().happened(Event.EXCHANGE_MET_GARBAGE);
-            finish(null);
+            finish(false);
         } else {
             resumeAfter = page.resumeAfter();
             waiting.addAll(page.records());
@@ -123,7 +129,7 @@ public final class FetchedPage extends Delivery implements Calls.Asker<RepairRep
             bring(shard().self(), copy.key(), copy.record(), isHeld -> merged(copy, isHeld));
         }
         if (isIdle() && waiting.isEmpty()) {
-            finish(this);
+            finish(true);
         }
     }
 
@@ -133,30 +139,31 @@ public final class FetchedPage extends Delivery implements Calls.Asker<RepairRep
             bytes += copy.record().siblings().sizeBytes();
             costBytes += RECORD_BYTES + copy.record().siblings().sizeBytes();
         } else {
-            finish(null);
+            finish(false);
         }
     }
 
     @Override
     public void failed(NodeId to, ReplicaState state) {
-        finish(null);
+        finish(false);
     }
 
     /** By the next ring the records may be none of this node's. */
     @Override
     protected void ringChanged() {
-        finish(null);
+        finish(false);
     }
 
     @Override
     protected void expired() {
-        finish(null);
+        finish(false);
     }
 
-    private void finish(@Nullable FetchedPage outcome) {
+    private void finish(boolean whole) {
         if (!hasEnded()) {
             end();
-            listener.accept(outcome);
+            isWhole = whole;
+            listener.accept(this);
         }
     }
 }

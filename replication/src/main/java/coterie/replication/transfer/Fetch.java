@@ -140,12 +140,12 @@ final class Fetch {
         new FetchedPage(shard, records, maxCopies, after, page -> copied(page, listener)).start();
     }
 
-    private void copied(@Nullable FetchedPage page, Consumer<Boolean> listener) {
+    private void copied(FetchedPage page, Consumer<Boolean> listener) {
         if (isOver()) {
             listener.accept(false);
             return;
         }
-        if (page == null) {
+        if (!page.isWhole()) {
             shard.happened(Event.FETCH_TRIED_NEXT);
             untried.removeFirst();
             copy(listener);

@@ -9,18 +9,23 @@ import coterie.replication.message.RepairRequest;
 import coterie.replication.message.Reply;
 import coterie.replication.message.Request;
 import coterie.replication.repair.Exchange.Ending;
+import coterie.replication.shard.Delivery;
 import coterie.replication.shard.Event;
 import coterie.ring.Key;
 import coterie.ring.Membership;
 import coterie.ring.PartitionId;
+import coterie.storage.Expected;
+import coterie.storage.Held;
 import coterie.storage.Owed;
 import coterie.storage.OwedChange;
 import coterie.storage.merkle.TreeShape;
+import coterie.storage.merkle.VersionDigest;
 import coterie.storage.version.Content;
 import coterie.storage.version.Siblings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -137,16 +142,93 @@ class RefillTest {
     void aChangeOfTheRingEndsTheCopyingAndItsExchange() {
         Stage stage = owing(PLENTY, _ -> true);
         List<Exchange.Result> results = begun(stage);
-        while (stage.said(Stage.ONE, RepairRequest.FetchRecords.class).isEmpty()) {
-            assertThat(results).isEmpty();
-            stage.pass(1);
-        }
+        passUntil(stage, () -> !stage.said(Stage.ONE, RepairRequest.FetchRecords.class).isEmpty());
 
-        Membership now = stage.one().context().rings().agreed().membership();
-        Membership next = now.goingOnAt(Stage.EPOCH);
-        stage.one().shard().adopt(new AgreedState(next, new TreeMap<>(), new TreeMap<>()));
+        changeRing(stage);
 
         assertThat(results).extracting(Exchange.Result::ending).containsExactly(Ending.REFUSED);
+    }
+
+    @Test
+    void afterAChangeOfTheRingBetweenTwoPagesNoOtherIsAskedFor() {
+        Stage stage = owing(48, _ -> true);
+        List<Exchange.Result> results = begun(stage);
+        passUntil(stage, () -> stage.count(Event.KEY_REPAIRED) > 0);
+
+        changeRing(stage);
+        stage.pass(AGES_MILLIS);
+
+        assertThat(stage.said(Stage.ONE, RepairRequest.FetchRecords.class)).hasSize(1);
+        assertThat(results).extracting(Exchange.Result::ending).containsExactly(Ending.REFUSED);
+    }
+
+    @Test
+    void aPageThatIsBrokenOffCountsWhatItHasBrought() {
+        Stage stage = owing(PLENTY, _ -> true);
+        List<Exchange.Result> results = begun(stage);
+        Key ofThirdLot = keys(stage).get(2 * Delivery.WINDOW);
+        List<Held> found = new ArrayList<>();
+        passUntil(
+                stage,
+                () -> {
+                    stage.one().engine().read(ofThirdLot, found::add);
+                    return found.stream().anyMatch(Held.Found.class::isInstance);
+                });
+
+        changeRing(stage);
+
+        RepairReply.Records page = stage.said(Stage.TWO, RepairReply.Records.class).getFirst();
+        assertThat(results.getFirst().repaired())
+                .isBetween(2 * Delivery.WINDOW, page.records().size() - 1);
+    }
+
+    @Test
+    void aPageOutOfOrderIsNotTaken() {
+        Stage stage = owing(PLENTY, _ -> true);
+        stage.distort(message ->
+                message instanceof RepairReply.Records page
+                        ? new RepairReply.Records(
+                                page.id(), page.epoch(), page.records().reversed(), null)
+                        : message);
+
+        exchanged(stage, _ -> true);
+
+        assertThat(stage.count(Event.EXCHANGE_MET_GARBAGE)).isEqualTo(1);
+    }
+
+    /** A handover would ask again and again, and its node never finish leaving. */
+    @Test
+    void aQuestionForMissingVersionsOnATinyBudgetIsAnsweredInTime() {
+        Stage stage = staged(48, _ -> true);
+        List<Expected> versions =
+                keys(stage).stream()
+                        .limit(RepairRequest.MAX_VERSIONS)
+                        .map(key -> new Expected(key, VersionDigest.NONE))
+                        .toList();
+
+        stage.two()
+                .shard()
+                .serve(
+                        Stage.ONE,
+                        new RepairRequest.FindMissing(7, Stage.EPOCH, partition(stage), versions));
+
+        stage.pass(9_000);
+        assertThat(stage.said(Stage.TWO, RepairReply.Missing.class)).isEmpty();
+        stage.pass(2_000);
+        assertThat(stage.said(Stage.TWO, RepairReply.Missing.class)).hasSize(1);
+    }
+
+    private static void passUntil(Stage stage, BooleanSupplier hasCome) {
+        for (int millis = 0; !hasCome.getAsBoolean(); millis++) {
+            assertThat(millis).isLessThan(60_000);
+            stage.pass(1);
+        }
+    }
+
+    private static void changeRing(Stage stage) {
+        Membership next =
+                stage.one().context().rings().agreed().membership().goingOnAt(Stage.EPOCH);
+        stage.one().shard().adopt(new AgreedState(next, new TreeMap<>(), new TreeMap<>()));
     }
 
     /** Most keys have a leaf to themselves, and each run is looked at twice. */

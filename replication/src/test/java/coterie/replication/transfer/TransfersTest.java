@@ -194,6 +194,20 @@ class TransfersTest {
     }
 
     @Test
+    void aCancelledChangeIsNoFailureOfTheSource() {
+        troupe.onArrival((_, message) -> !(message instanceof RepairReply.Records));
+        troupe.start("n4");
+        troupe.join("n4");
+        troupe.allMayFetch();
+        troupe.pass(100);
+
+        troupe.cancel();
+
+        assertThat(troupe.said("n4", RepairRequest.FetchRecords.class)).isNotEmpty();
+        assertThat(troupe.count(Event.FETCH_TRIED_NEXT)).isZero();
+    }
+
+    @Test
     void aPageOfRecordsOfAnotherPartitionIsNotTaken() {
         troupe.onArrival((_, message) -> !(message instanceof RepairReply.Records));
         troupe.start("n4");
