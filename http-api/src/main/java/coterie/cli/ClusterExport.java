@@ -38,6 +38,8 @@ record ClusterExport(
 
     private static final String INDEX = "export.json";
     private static final ObjectReader READER = new JsonMapper().readerFor(ClusterExport.class);
+    private static final int MOST_LOOKS = 10;
+    private static final long PAUSE_MILLIS = 200;
 
     /** The keys of one bucket and kind. */
     record Part(String bucket, boolean strong) {
@@ -77,22 +79,31 @@ record ClusterExport(
     }
 
     /** Asks every member, since each knows only the buckets of its own keys. */
-    static ClusterExport of(String cluster, ApiClient any) {
+    static ClusterExport of(ApiClient any) throws InterruptedException {
         SortedSet<Part> parts =
                 new TreeSet<>(Comparator.comparing(Part::bucket).thenComparing(Part::strong));
         Map<String, JsonNode> properties = new TreeMap<>();
         for (String address : any.members().values()) {
-            if (!any.at(address).cluster().equals(cluster)) {
-                throw new ProblemException(
-                        "not-exported: from here, " + address + " leads to another cluster");
-            }
+            requireSameCluster(any, address);
             JsonNode held = any.at(address).document("/v1/node/buckets");
             held.path("ordinary").forEach(name -> parts.add(new Part(name.asText(), false)));
             held.path("strong").forEach(name -> parts.add(new Part(name.asText(), true)));
             held.path("configured")
                     .forEach(name -> properties.computeIfAbsent(name.asText(), any::properties));
         }
-        return new ClusterExport(cluster, properties, List.copyOf(parts), List.of(), null, 0);
+        return new ClusterExport(any.cluster(), properties, List.copyOf(parts), List.of(), null, 0);
+    }
+
+    /** Members learn a cluster's own id one after the other, so ids may differ for a moment. */
+    private static void requireSameCluster(ApiClient any, String address)
+            throws InterruptedException {
+        for (int look = 1; !any.at(address).cluster().equals(any.cluster()); look++) {
+            if (look == MOST_LOOKS) {
+                throw new ProblemException(
+                        "not-exported: from here, " + address + " leads to another cluster");
+            }
+            Thread.sleep(PAUSE_MILLIS);
+        }
     }
 
     /** Writes the index with that progress. */

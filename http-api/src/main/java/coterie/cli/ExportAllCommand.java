@@ -28,12 +28,12 @@ final class ExportAllCommand implements Subcommand {
     private Path folder = Path.of("");
 
     @Override
-    public Integer call() throws IOException {
+    public Integer call() throws IOException, InterruptedException {
         ApiClient api = client.client();
         String cluster = api.cluster();
         ClusterExport export = ClusterExport.in(Files.createDirectories(folder));
         if (export == null) {
-            export = ClusterExport.of(cluster, api);
+            export = ClusterExport.of(api);
             export.save(folder, 0, null, 0);
         } else if (export.done() == export.parts().size() || !export.cluster().equals(cluster)) {
             throw new ProblemException(
