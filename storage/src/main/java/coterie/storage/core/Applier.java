@@ -43,6 +43,9 @@ final class Applier {
     private Ledger ledger = Ledger.EMPTY;
     private @Nullable SideTransaction side;
 
+    /** Of records that stay as they are: their listeners hold them until the sync. */
+    private long keptBytes;
+
     Applier(
             Tables tables,
             Dots dots,
@@ -57,23 +60,26 @@ final class Applier {
     }
 
     /**
-     * Applies a batch.
+     * Applies a batch, or as much of it as fills a group. A small update of a large record holds
+     * that record whole, and the queue knows only the update's size.
      *
      * @param over what is applied and not yet synced; it takes up the batch
      * @param beneath what is synced, and lies over LMDB
      * @param committed the side tables summed up, as far as they are synced
      * @param leave what there is room for
      */
-    List<Applied> apply(
-            List<Work> taken, Group over, Above beneath, Ledger committed, Leave leave) {
+    Turn apply(List<Work> taken, Group over, Above beneath, Ledger committed, Leave leave) {
         group = over;
         above = beneath;
         ledger = committed;
         side = null;
+        keptBytes = 0;
+        long fullAtBytes = group.bytes() + UpdateQueue.MAX_BATCH_BYTES;
         List<Applied> applied = new ArrayList<>(taken.size());
+        int next = 0;
         try (ReadView snapshot = tables.writing().renew()) {
-            for (Work work : taken) {
-                switch (work) {
+            while (next < taken.size() && group.bytes() + keptBytes < fullAtBytes) {
+                switch (taken.get(next++)) {
                     case PendingOwed owed -> side(snapshot).apply(owed.change(), owed.durable());
                     case Pending pending -> {
                         boolean hasRoom =
@@ -88,8 +94,11 @@ final class Applier {
                 }
             }
         }
-        return applied;
+        return new Turn(applied, taken.subList(next, taken.size()));
     }
+
+    /** What was applied, and what is left for the next turn. */
+    record Turn(List<Applied> applied, List<Work> left) {}
 
     /** What there is room for. */
     record Leave(boolean forWrites, boolean forDeletes) {}
@@ -126,6 +135,9 @@ final class Applier {
         for (int i = 0; i < decisions.size(); i++) {
             Decision decision = decisions.get(i);
             decision.carryOut().run();
+            if (decision.change() instanceof Change.Keep(StoredRecord kept)) {
+                keptBytes += kept.siblings().sizeBytes();
+            }
             applied.add(new Applied.Decided(steps.get(i).listener(), decision.change()));
         }
     }

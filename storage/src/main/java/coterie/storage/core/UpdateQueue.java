@@ -248,6 +248,22 @@ final class UpdateQueue {
         return batch;
     }
 
+    /** What was taken out and not begun comes first again. */
+    void putBack(List<Work> left) {
+        if (left.isEmpty()) {
+            return;
+        }
+        lock.lock();
+        try {
+            for (Work work : left.reversed()) {
+                waiting.addFirst(work);
+                waitingBytes += work.bytes();
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
     /** Runs the task while nothing can be taken out. For tests. */
     void holding(Runnable task) {
         lock.lock();

@@ -133,8 +133,11 @@ public final class Writer {
             unsyncedSince = host.nanos();
         }
         shown = false;
-        layers.apply(
-                () -> batch = applier.apply(taken, over, layers.synced(), groups.ledger(), leave));
+        layers.apply(() -> {
+            Applier.Turn turn = applier.apply(taken, over, layers.synced(), groups.ledger(), leave);
+            batch = turn.applied();
+            queue.putBack(turn.left());
+        });
         taken = List.of();
     }
 
