@@ -82,6 +82,7 @@ final class Drain {
         private final long begunNanos = host.nanos();
         private Memtable.@Nullable Batch batch;
         private int stored;
+        private boolean hasFailed;
 
         Generation(Memtable frozen, ShardState state, boolean isHurried) {
             this.frozen = frozen;
@@ -104,11 +105,7 @@ final class Drain {
             batch = rows;
             // Set before flushes are looked at: a flush either sees this, or is seen.
             isPartial = true;
-            double wanted = flushes.get() > 0 ? 1 : share;
-            int end =
-                    Math.min(
-                            rows.size(),
-                            Math.max(stored + pieceRows, (int) (wanted * rows.size())));
+            int end = flushes.get() > 0 ? rows.size() : pieceEnd(rows, share);
             boolean isLast = end == rows.size();
             int from = stored;
             Consumer<Transaction> piece = transaction -> rows.store(from, end, transaction);
@@ -120,6 +117,17 @@ final class Drain {
             }
             stored = end;
             isPartial = !isLast;
+        }
+
+        /**
+         * After a failure the pieces are small, whoever waits: each uses the pages again that those
+         * before it have freed, where one large transaction needs new ones for all its rows.
+         */
+        private int pieceEnd(Memtable.Batch rows, double share) {
+            if (hasFailed) {
+                return rows.endWithin(stored, (long) pieceRows * PAGE_BYTES);
+            }
+            return Math.min(rows.size(), Math.max(stored + pieceRows, (int) (share * rows.size())));
         }
     }
 
@@ -227,7 +235,6 @@ final class Drain {
         if (fault != null) {
             stuck = true;
             stuckSince = host.nanos();
-
             if (!room.explains(fault)) {
                 throw fault;
             }
@@ -248,6 +255,7 @@ final class Drain {
         try {
             present.await();
         } catch (IOException e) {
+            ending.hasFailed = true;
             return e;
         }
         stuck = false;

@@ -67,6 +67,28 @@ class DrainPaceTest {
     }
 
     @Test
+    void whereTheDiskHasNoRoomForAllAtOnceTheyGoOneByOne() {
+        shard.disk().limitTransactions(Room.HEADROOM_BYTES);
+
+        write("large", 16, (int) MEMORY_BYTES / 32);
+
+        assertThat(ageUntil(KEYS)).isLessThan(.05);
+        assertThat(shard.disk().tooLarge()).isEqualTo(1);
+    }
+
+    @Test
+    void onSuchADiskAPieceOfLargeValuesHasFewOfThem() {
+        write("large", 16, (int) MEMORY_BYTES / 32);
+        ageUntil(KEYS);
+        shard.disk().limitTransactions(Room.HEADROOM_BYTES);
+
+        shard.shut();
+
+        assertThat(shard.disk().table(Table.RECORDS)).hasSize(KEYS + 16);
+        assertThat(shard.disk().tooLarge()).isEqualTo(1);
+    }
+
+    @Test
     void nobodyWhoWaitsForThemWaitsForARest() {
         try (Engine.Flush flush = ((Engine) shard.engine()).flush()) {
             assertThat(ageUntil(KEYS)).isLessThan(.002);

@@ -63,6 +63,8 @@ public final class SimulatedDisk {
     private @Nullable ShardState state;
     private long usedBytes;
     private long endBytes;
+    private long mostTransactionBytes = Long.MAX_VALUE;
+    private int tooLarge;
     private boolean failsCursors;
     private boolean keepsBirth;
 
@@ -262,6 +264,23 @@ public final class SimulatedDisk {
             return out.toBytes();
         } catch (MalformedException impossible) {
             throw new IllegalStateException(impossible);
+        }
+    }
+
+    /** LMDB writes each changed page anew, so a full disk may still take small transactions. */
+    void limitTransactions(long mostBytes) {
+        mostTransactionBytes = mostBytes;
+    }
+
+    /** How many transactions were beyond that limit. */
+    int tooLarge() {
+        return tooLarge;
+    }
+
+    void admit(long transactionBytes) throws IOException {
+        if (transactionBytes > mostTransactionBytes) {
+            tooLarge++;
+            throw new FullException();
         }
     }
 

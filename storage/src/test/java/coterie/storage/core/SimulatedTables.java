@@ -115,9 +115,12 @@ final class SimulatedTables implements SortedTables {
                     }
                 });
         long growth = 0;
+        long written = 0;
         for (Row row : rows) {
             growth += growthOf(row);
+            written += Drain.PAGE_BYTES + (row.value() == null ? 0 : row.value().length);
         }
+        disk.admit(written);
         disk.makeRoom(growth, mostBytes);
         for (Row row : rows) {
             disk.store(row.table(), row.key(), row.value());
