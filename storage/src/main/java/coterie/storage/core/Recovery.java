@@ -169,6 +169,7 @@ final class Recovery {
                 throw e;
             }
             space.releaseReserve();
+            log.shrink();
             commit.run();
         }
     }

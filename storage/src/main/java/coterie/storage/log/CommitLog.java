@@ -39,7 +39,10 @@ public final class CommitLog implements AutoCloseable {
     private long at;
     private long run;
     private int attempts;
-    private long needless;
+
+    /** Nobody needs the entries up to this number; below 0 until that is known. */
+    private long needless = -1;
+
     private long spareBytes = USUAL_SPARE_BYTES;
     private long draftBytes = USUAL_DRAFT_BYTES;
 
@@ -59,12 +62,19 @@ public final class CommitLog implements AutoCloseable {
      * @throws IOException if it cannot be read
      */
     public Tail tail(long ofRun, long after) throws IOException {
-        return Tail.of(places(), ofRun, after);
+        return needed(Tail.of(places(), ofRun, after));
     }
 
     /** What the last run has left that wrote anything. */
     public Tail latest() throws IOException {
-        return Tail.latest(places());
+        return needed(Tail.latest(places()));
+    }
+
+    /** A start needs these entries alone, so a full disk may get the other segments back. */
+    private Tail needed(Tail tail) {
+        tail.places().forEach(one -> last.put(one.segment().index(), one.header().number()));
+        needless = 0;
+        return tail;
     }
 
     private List<Place> places() throws IOException {

@@ -62,6 +62,11 @@ public final class Tail {
         return Collections.unmodifiableCollection(places.keySet());
     }
 
+    /** Where they stand, in that order. */
+    Collection<Place> places() {
+        return places.values();
+    }
+
     /** Whether one is missing before another that is whole. */
     public boolean isDamaged() {
         return !places.isEmpty() && places.lastKey() - first + 1 != places.size();

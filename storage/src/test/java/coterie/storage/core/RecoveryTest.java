@@ -30,8 +30,9 @@ class RecoveryTest {
                     new EngineHarness.Bounds(KEYS, 1L << 30, 0), Durability.SYNC, MEMORY_BYTES, 1);
     private int durable;
     private int commits;
+    private long mostLogBytes = Long.MAX_VALUE;
 
-    /** Tables that take so many commits, and then fail. */
+    /** Tables that take so many commits, and none while the log takes all room. */
     private final class Mortal implements SortedTables {
         private final SortedTables tables;
         private final int mostCommits;
@@ -45,6 +46,9 @@ class RecoveryTest {
         public void commit(Consumer<Transaction> changes) throws IOException {
             if (commits == mostCommits) {
                 throw new IOException("the process has ended");
+            }
+            if (logBytes() > mostLogBytes) {
+                throw new SimulatedSpace.FullException();
             }
             commits++;
             tables.commit(changes);
@@ -99,6 +103,10 @@ class RecoveryTest {
         return shard.disk().opened(StorageSettings.defaults(1));
     }
 
+    private long logBytes() throws IOException {
+        return disk().log().open().stream().mapToLong(Segment::bytes).sum();
+    }
+
     private ShardState recover(long memoryBytes, int mostCommits) throws IOException {
         commits = 0;
         Engine.Disk disk = disk();
@@ -134,6 +142,20 @@ class RecoveryTest {
 
         assertThat(recover(memoryBytes, Integer.MAX_VALUE).startedEmpty()).isFalse();
         assertThat(shard.disk().table(Table.RECORDS)).hasSize(KEYS);
+        shard.disk().checkRecovered();
+    }
+
+    @Test
+    void aFullDiskGetsTheSpareLogBackAndKeepsWhatIsNeeded() throws IOException {
+        long neededBytes = logBytes();
+        for (int index = -3; index < 0; index++) {
+            disk().log().create(index, CommitLog.USUAL_SPARE_BYTES / 2);
+        }
+        mostLogBytes = neededBytes + CommitLog.USUAL_SPARE_BYTES;
+
+        assertThatThrownBy(() -> recover(100_000, 2)).hasMessage("the process has ended");
+
+        assertThat(recover(MEMORY_BYTES, Integer.MAX_VALUE).startedEmpty()).isFalse();
         shard.disk().checkRecovered();
     }
 
