@@ -43,8 +43,8 @@ final class Applier {
     private Ledger ledger = Ledger.EMPTY;
     private @Nullable SideTransaction side;
 
-    /** Of records that stay as they are: their listeners hold them until the sync. */
-    private long keptBytes;
+    /** Of records that wait for the sync with their listeners, and not in the group. */
+    private long besideBytes;
 
     Applier(
             Tables tables,
@@ -73,12 +73,12 @@ final class Applier {
         above = beneath;
         ledger = committed;
         side = null;
-        keptBytes = 0;
+        besideBytes = 0;
         long fullAtBytes = group.bytes() + UpdateQueue.MAX_BATCH_BYTES;
         List<Applied> applied = new ArrayList<>(taken.size());
         int next = 0;
         try (ReadView snapshot = tables.writing().renew()) {
-            while (next < taken.size() && group.bytes() + keptBytes < fullAtBytes) {
+            while (next < taken.size() && group.bytes() + besideBytes < fullAtBytes) {
                 switch (taken.get(next++)) {
                     case PendingOwed owed -> side(snapshot).apply(owed.change(), owed.durable());
                     case Pending pending -> {
@@ -135,11 +135,19 @@ final class Applier {
         for (int i = 0; i < decisions.size(); i++) {
             Decision decision = decisions.get(i);
             decision.carryOut().run();
-            if (decision.change() instanceof Change.Keep(StoredRecord kept)) {
-                keptBytes += kept.siblings().sizeBytes();
-            }
+            besideBytes += bytesBesideGroup(steps.get(i).slot(), decision.change());
             applied.add(new Applied.Decided(steps.get(i).listener(), decision.change()));
         }
+    }
+
+    /** The group holds no record that stays as it is, and of a hint only the last bytes. */
+    private static long bytesBesideGroup(Slot slot, Change change) {
+        if (change instanceof Change.Keep keep) {
+            return keep.record().siblings().sizeBytes();
+        }
+        return change instanceof Change.Store store && slot instanceof Slot.Hint
+                ? store.record().siblings().sizeBytes()
+                : 0;
     }
 
     private <A> Applied apply(PendingCells<A> pending, boolean hasRoom, ReadView snapshot) {

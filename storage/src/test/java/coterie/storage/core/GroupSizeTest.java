@@ -35,6 +35,15 @@ class GroupSizeTest {
     private static final SharedRecord LARGE = record(1, VALUE_BYTES);
     private static final SharedRecord SMALL = record(2, 1);
 
+    /** A write that leaves one more sibling. */
+    private static final Update BESIDE =
+            new CoordinatedWrite(
+                    null,
+                    new Content("a/b", new byte[1]),
+                    0,
+                    3,
+                    new SiblingLimits(100, 2 * VALUE_BYTES));
+
     private static final IntFunction<Slot> OWN = key -> new Slot.Own(EngineProbe.key("k" + key));
     private static final IntFunction<Slot> HINT =
             key -> new Slot.Hint(new NodeId("n2"), EngineProbe.key("k" + key));
@@ -77,12 +86,22 @@ class GroupSizeTest {
                 .containsExactly(RECORDS_OF_A_GROUP, RECORDS_OF_A_GROUP, 1);
     }
 
+    /** Each is there as bytes and as a record. */
     @Test
     void aGroupEndsWithTheHintsThatItWrites() {
         groupsOf(HINT, new KeepHint(LARGE, true));
 
+        int half = RECORDS_OF_A_GROUP / 2;
         assertThat(groupsOf(HINT, new KeepHint(SMALL, true)))
-                .containsExactly(RECORDS_OF_A_GROUP, RECORDS_OF_A_GROUP, 1);
+                .containsExactly(half, half, half, half, 1);
+    }
+
+    @Test
+    void eachWriteOfOneLargeHintCountsSinceItHasACopyOfItsOwn() {
+        groupsOf(HINT, new KeepHint(LARGE, true));
+
+        assertThat(groupsOf(_ -> HINT.apply(0), BESIDE))
+                .containsExactly(RECORDS_OF_A_GROUP - 1, RECORDS_OF_A_GROUP - 1, 3);
     }
 
     /** They need no sync, so the queue shows how many a turn has taken. */
@@ -103,9 +122,7 @@ class GroupSizeTest {
     @Test
     void writesOfOneLargeRecordStillShareAGroup() {
         groupsOf(OWN, new Merge(LARGE, false));
-        SiblingLimits limits = new SiblingLimits(100, 2 * VALUE_BYTES);
-        Update write = new CoordinatedWrite(null, new Content("a/b", new byte[1]), 0, 3, limits);
 
-        assertThat(groupsOf(_ -> OWN.apply(0), write)).containsExactly(KEYS);
+        assertThat(groupsOf(_ -> OWN.apply(0), BESIDE)).containsExactly(KEYS);
     }
 }
