@@ -87,7 +87,7 @@ public enum Setting {
             "limits.bytes",
             Topic.LIMITS,
             "auto",
-            "the most bytes in flight, of heads, bodies and answers each; auto is a quarter of the heap"),
+            "the most bytes in flight, of heads, bodies, records and answers each; auto is a quarter of the heap"),
     LIMITS_CLIENT_PERCENT(
             "limits.client-percent",
             Topic.LIMITS,

@@ -77,6 +77,7 @@ public record Settings(
                 new SiblingLimits(limits.siblings(), SIBLINGS_SIZE_FACTOR * limits.valueBytes()),
                 probeInterval.toNanos(),
                 NodeSettings.DEFAULT.requestsInFlight(),
+                clients.bytes(),
                 new HintSettings(hints.enabled(), hints.maxAge().toMillis()),
                 new RepairSettings(
                         antiEntropy.enabled(),

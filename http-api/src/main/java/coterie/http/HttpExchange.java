@@ -149,6 +149,28 @@ final class HttpExchange implements Completable<Void> {
     }
 
     /**
+     * The same for a task that answers with so many bytes. Many may wait for one turn, so large
+     * ones count as answers meanwhile, and are refused beyond their limit.
+     */
+    void onLoop(long bytes, Runnable task) {
+        if (bytes < PIECE_BYTES) {
+            onLoop(task);
+            return;
+        }
+        Allowance answers = client.share().bytesOut();
+        Problem refusal = answers.tryTake(0);
+        if (refusal != null) {
+            onLoop(() -> problem(refusal));
+            return;
+        }
+        answers.take(bytes);
+        onLoop(() -> {
+            answers.giveBack(bytes);
+            task.run();
+        });
+    }
+
+    /**
      * Runs a step towards the answer, on the connection's event loop. One that refuses the request,
      * or that the node fails on, becomes the answer itself.
      */

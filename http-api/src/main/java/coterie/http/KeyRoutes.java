@@ -60,7 +60,7 @@ final class KeyRoutes {
                     key,
                     member(name),
                     asked.timeoutNanos(),
-                    outcome -> exchange.onLoop(() -> answer(exchange, key, asked, outcome)));
+                    outcome -> answerOnLoop(exchange, key, asked, outcome));
             return;
         }
         admission.enter(
@@ -77,9 +77,13 @@ final class KeyRoutes {
                                         asked.kind(),
                                         timeoutNanos,
                                         exchange.report().trace(key, asked.n(), false)),
-                                outcome ->
-                                        exchange.onLoop(
-                                                () -> answer(exchange, key, asked, outcome))));
+                                outcome -> answerOnLoop(exchange, key, asked, outcome)));
+    }
+
+    private void answerOnLoop(
+            HttpExchange exchange, Key key, RequestHeaders asked, ReadOutcome outcome) {
+        long bytes = outcome instanceof ReadOutcome.Read read ? read.siblings().sizeBytes() : 0;
+        exchange.onLoop(bytes, () -> answer(exchange, key, asked, outcome));
     }
 
     private NodeId member(String name) {

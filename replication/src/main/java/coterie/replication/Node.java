@@ -27,6 +27,7 @@ import coterie.replication.message.Request;
 import coterie.replication.message.TransferStatus;
 import coterie.replication.rollback.Memory;
 import coterie.replication.shard.BackgroundBudget;
+import coterie.replication.shard.HeldRecords;
 import coterie.replication.shard.NodePort;
 import coterie.replication.shard.NodeSettings;
 import coterie.replication.shard.PeerListener;
@@ -58,6 +59,7 @@ public final class Node
     private final NodeId self;
     private final Partitioner partitioner;
     private final NodeSettings settings;
+    private final HeldRecords heldRecords;
     private final ShardMap shardMap;
     private final List<Shard> shards;
     private final NodeRepair repair;
@@ -103,6 +105,7 @@ public final class Node
         this.adopted = agreed.membership().epoch();
         this.partitioner = agreed.membership().ring().partitioner();
         this.settings = settings;
+        this.heldRecords = new HeldRecords(settings.heldBytes());
         this.shardMap = new ShardMap(parts.size());
         this.shards = new ArrayList<>(parts.size());
         for (ShardParts part : parts) {
@@ -335,6 +338,11 @@ public final class Node
     @Override
     public void fetchRing(NodeId from) {
         roles.fetchRing(from);
+    }
+
+    @Override
+    public HeldRecords heldRecords() {
+        return heldRecords;
     }
 
     @Override

@@ -211,8 +211,15 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
             failed(from, ReplicaState.FAILED);
             return;
         }
+        boolean isFirst = stage == Stage.GATHERING && replies.isEmpty();
+        if (isFirst && !mayHold(held.record().siblings().sizeBytes())) {
+            shard().happened(Event.REQUEST_SHED);
+            answer(Failure.Overloaded.OVERLOADED);
+            return;
+        }
         try {
             replies.add(round.targetOf(from), held);
+            hold(replies.merged().sizeBytes());
         } catch (DivergedException _) {
             shard().happened(Event.REPLICAS_DIVERGED);
             failed(from, ReplicaState.FAILED);

@@ -9,7 +9,6 @@ import coterie.replication.shard.Event;
 import coterie.replication.shard.Latencies;
 import coterie.replication.shard.ReplicationOperation;
 import coterie.ring.NodeId;
-import coterie.ring.PreferenceList;
 import coterie.ring.Target;
 import coterie.storage.Change;
 import coterie.storage.CoordinatedWrite;
@@ -74,13 +73,13 @@ final class WriteOperation extends ReplicationOperation implements UpdateListene
         this.terms = terms;
         this.mayForward = mayForward;
         this.listener = listener;
-        this.round = plan();
+        this.round = WritePlan.of(shard(), key(), terms, self);
     }
 
     void start() {
         armDeadline();
         for (Target target : round.awaited()) {
-            boolean isLost = target.isPrimary() && !isThere(target.node());
+            boolean isLost = target.isPrimary() && !WritePlan.isThere(shard(), target.node());
             if (isLost && shard().takesHints()) {
                 hinted.add(target.node());
             }
@@ -90,41 +89,6 @@ final class WriteOperation extends ReplicationOperation implements UpdateListene
             case SIBLINGS -> store(request.seen(), wallMillis, false);
             case LAST_WRITE_WINS -> supersede(wallMillis);
         }
-    }
-
-    /**
-     * Who gets it by the rings in force: each primary, or a fallback in its place where it is out
-     * of reach. Where this node has stood in for a primary and has become one itself, it gets it as
-     * one.
-     */
-    private Round plan() {
-        List<PreferenceList> lists = shard().rings().writeLists(key(), terms.copies());
-        Round plan = Round.of(lists, terms);
-        Target own = plan.primaries().contains(self.node()) ? Target.primary(self.node()) : self;
-        plan = plan.with(own, ReplicaState.PENDING);
-        for (NodeId primary : plan.primaries()) {
-            if (!primary.equals(own.place())) {
-                Target standIn = isThere(primary) ? null : standInFor(primary, plan);
-                Target target = standIn == null ? Target.primary(primary) : standIn;
-                plan = plan.with(target, ReplicaState.PENDING);
-            }
-        }
-        return plan;
-    }
-
-    private boolean isThere(NodeId node) {
-        return node.equals(shard().self()) || shard().isInReach(node);
-    }
-
-    private @Nullable Target standInFor(NodeId primary, Round plan) {
-        return shard().takesHints() ? plan.standInFor(primary, this::mayStandIn) : null;
-    }
-
-    /** One that comes or goes may be gone before it has brought away what it was to keep. */
-    private boolean mayStandIn(NodeId node) {
-        return shard().rings().topology().isSettledMember(node)
-                && !node.equals(shard().self())
-                && shard().isInReach(node);
     }
 
     /**
@@ -198,15 +162,16 @@ final class WriteOperation extends ReplicationOperation implements UpdateListene
         if (!answered) {
             shard().happened(Event.REPLANNED);
             forgetQuestions();
-            round = plan();
+            round = WritePlan.of(shard(), key(), terms, self);
             sendTo(round.awaited());
             settle();
         }
     }
 
+    /** The record's size is not known before the writer's turn, after which none can be shed. */
     @Override
     public boolean isStillWanted() {
-        return remainingNanos() > 0;
+        return remainingNanos() > 0 && !shard().heldRecords().areTooMany();
     }
 
     @Override
@@ -224,6 +189,7 @@ final class WriteOperation extends ReplicationOperation implements UpdateListene
         }
         answer = store.answer();
         record = store.record();
+        hold(record.siblings().sizeBytes());
         List<Target> others = round.awaited();
         others.remove(self);
         sendTo(others);
@@ -265,7 +231,7 @@ final class WriteOperation extends ReplicationOperation implements UpdateListene
 
     /** Has the next fallback take the primary's place; false if there is none. */
     private boolean fallBack(NodeId primary) {
-        Target standIn = standInFor(primary, round);
+        Target standIn = WritePlan.standInFor(shard(), primary, round);
         if (standIn != null) {
             shard().happened(Event.WRITE_FELL_BACK);
             send(standIn);
@@ -297,9 +263,18 @@ final class WriteOperation extends ReplicationOperation implements UpdateListene
         switch (cause) {
             case OVERLOADED -> refuse(Failure.Overloaded.OVERLOADED);
             case FULL -> refuse(Failure.StorageFull.FULL);
-            case EXPIRED -> expired();
+            case EXPIRED -> unwanted();
             case DIVERGED -> own(ReplicaState.FAILED);
             case CLOSED -> closed();
+        }
+    }
+
+    private void unwanted() {
+        if (remainingNanos() > 0) {
+            shard().happened(Event.REQUEST_SHED);
+            refuse(Failure.Overloaded.OVERLOADED);
+        } else {
+            expired();
         }
     }
 

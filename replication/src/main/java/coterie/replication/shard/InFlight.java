@@ -3,23 +3,28 @@ package coterie.replication.shard;
 import coterie.replication.api.Failure;
 import java.util.function.Consumer;
 
-/** How many requests of clients one shard has taken and not answered yet; more are shed. */
+/**
+ * How many requests of clients one shard has taken and not answered yet. More are shed, and so is
+ * any while the node holds too many records.
+ */
 public final class InFlight {
 
     private final ShardParts parts;
     private final NodeSettings settings;
     private final BackgroundBudget budget;
+    private final HeldRecords held;
     private int requests;
 
-    InFlight(ShardParts parts, NodeSettings settings, BackgroundBudget budget) {
+    InFlight(ShardParts parts, NodeSettings settings, BackgroundBudget budget, HeldRecords held) {
         this.parts = parts;
         this.settings = settings;
         this.budget = budget;
+        this.held = held;
     }
 
     /** Takes a request, of which {@link #counted} is to hear the end; or sheds it. */
     public boolean admit(Consumer<? super Failure.Overloaded> listener) {
-        if (requests < settings.requestsInFlight()) {
+        if (requests < settings.requestsInFlight() && !held.areTooMany()) {
             requests++;
             return true;
         }

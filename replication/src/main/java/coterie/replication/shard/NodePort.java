@@ -10,6 +10,8 @@ public interface NodePort {
 
     NodeId self();
 
+    HeldRecords heldRecords();
+
     /** Whether the node holds the member for alive. */
     boolean isReachable(NodeId member);
 

@@ -9,6 +9,7 @@ import coterie.storage.SiblingLimits;
  * @param probeIntervalNanos between two probes, each of one member
  * @param requestsInFlight the most client requests of one shard that wait for an answer; more are
  *     shed
+ * @param heldBytes the most bytes of records that the requests of all shards hold; more are shed
  * @param hints what is kept for members that cannot be reached
  * @param repair how replicas are kept equal
  * @param backgroundBytesPerSecond what each shard may spend on work that nobody waits for, or 0 for
@@ -19,10 +20,13 @@ public record NodeSettings(
         SiblingLimits siblings,
         long probeIntervalNanos,
         int requestsInFlight,
+        long heldBytes,
         HintSettings hints,
         RepairSettings repair,
         long backgroundBytesPerSecond,
         RingSettings ring) {
+
+    private static final long USUAL_HELD_BYTES = 256L << 20;
 
     /**
      * Of a node that was told nothing: 100 siblings of 10 MiB, a probe a second, 4,096 requests in
@@ -37,7 +41,7 @@ public record NodeSettings(
                     RepairSettings.DEFAULT,
                     0);
 
-    /** Of a node that was told nothing of the ring. */
+    /** Of a node that was told nothing of the ring or of its heap. */
     public NodeSettings(
             SiblingLimits siblings,
             long probeIntervalNanos,
@@ -49,6 +53,7 @@ public record NodeSettings(
                 siblings,
                 probeIntervalNanos,
                 requestsInFlight,
+                USUAL_HELD_BYTES,
                 hints,
                 repair,
                 backgroundBytesPerSecond,

@@ -26,6 +26,7 @@ public abstract class Operation {
     private final Tracer tracer;
     private final List<Long> questions = new ArrayList<>(2);
     private final List<Environment.Timer> timers = new ArrayList<>(2);
+    private long heldBytes;
     private boolean ended;
     private boolean isUnderWay;
     @Nullable Operation previous;
@@ -71,6 +72,23 @@ public abstract class Operation {
         return (int) Math.max(1, remainingNanos() / 1_000_000);
     }
 
+    /** Counts a record of this size as held until the end, in the place of a smaller one. */
+    protected final void hold(long bytes) {
+        if (!ended && bytes > heldBytes && bytes >= HeldRecords.LEAST_COUNTED_BYTES) {
+            shard.heldRecords().add(bytes - heldBytes);
+            heldBytes = bytes;
+        }
+    }
+
+    /** Whether the node has room for one more record of this size. */
+    protected final boolean mayHold(long bytes) {
+        return bytes < HeldRecords.LEAST_COUNTED_BYTES || !shard.heldRecords().areTooMany();
+    }
+
+    final boolean hasRoomToLinger() {
+        return heldBytes == 0 || shard.heldRecords().leaveRoomToLinger();
+    }
+
     /** Sees to it that the operation ends. */
     protected final void armDeadline() {
         if (!ended && !isUnderWay) {
@@ -113,6 +131,9 @@ public abstract class Operation {
             ended = true;
             if (isUnderWay) {
                 shard.underWay().remove(this);
+            }
+            if (heldBytes > 0) {
+                shard.heldRecords().add(-heldBytes);
             }
             forgetQuestions();
             for (int i = 0; i < timers.size(); i++) {

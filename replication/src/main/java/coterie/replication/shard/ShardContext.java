@@ -55,11 +55,16 @@ public final class ShardContext {
         this.holders = new Holders(node.self(), rings);
         this.calls = new Calls(parts.environment(), latencies, number);
         this.budget = budget;
-        this.inFlight = new InFlight(parts, settings, budget);
+        this.inFlight = new InFlight(parts, settings, budget, node.heldRecords());
     }
 
     public NodeId self() {
         return node.self();
+    }
+
+    /** Those of the whole node; from any thread. */
+    public HeldRecords heldRecords() {
+        return node.heldRecords();
     }
 
     public NodeSettings settings() {

@@ -54,7 +54,9 @@ public final class UnderWay {
     /** Whether the operation may go on after its answer, to hear late replies. */
     public boolean mayLinger(Operation operation) {
         return lingering.contains(operation)
-                || (lingering.size() < MAX_LINGERING && lingering.add(operation));
+                || (lingering.size() < MAX_LINGERING
+                        && operation.hasRoomToLinger()
+                        && lingering.add(operation));
     }
 
     public void lingersNoMore(Operation operation) {

@@ -148,6 +148,9 @@ final class Poll extends Operation implements Calls.Asker<RegisterReply.Said> {
         } else if (!hasEnded()) {
             states.put(from, stateOf(reply.answer()));
             tracer().heard(from, stateOf(reply.answer()));
+            if (reply.answer() instanceof Answer.Known known) {
+                hold(known.state().valueBytes());
+            }
             listener.said(from, reply.answer());
             endIfLast();
         }

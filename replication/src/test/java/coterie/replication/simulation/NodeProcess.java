@@ -66,6 +66,7 @@ final class NodeProcess {
                         new SiblingLimits(cluster.scenario().siblings(), 10L << 20),
                         PROBE_NANOS,
                         cluster.scenario().requestsInFlight(),
+                        NodeSettings.DEFAULT.heldBytes(),
                         cluster.scenario().upkeep().hints(),
                         cluster.scenario().upkeep().repair(),
                         cluster.scenario().upkeep().budgetBytes(),
