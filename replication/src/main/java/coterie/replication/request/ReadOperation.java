@@ -214,6 +214,7 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
         boolean isFirst = stage == Stage.GATHERING && replies.isEmpty();
         if (isFirst && !mayHold(held.record().siblings().sizeBytes())) {
             shard().happened(Event.REQUEST_SHED);
+            end(); // so that it waits for no other reply
             answer(Failure.Overloaded.OVERLOADED);
             return;
         }

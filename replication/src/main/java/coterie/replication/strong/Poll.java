@@ -148,9 +148,6 @@ final class Poll extends Operation implements Calls.Asker<RegisterReply.Said> {
         } else if (!hasEnded()) {
             states.put(from, stateOf(reply.answer()));
             tracer().heard(from, stateOf(reply.answer()));
-            if (reply.answer() instanceof Answer.Known known) {
-                hold(known.state().valueBytes());
-            }
             listener.said(from, reply.answer());
             endIfLast();
         }
@@ -186,6 +183,11 @@ final class Poll extends Operation implements Calls.Asker<RegisterReply.Said> {
         if (outstanding == 0) {
             finish();
         }
+    }
+
+    /** The listener keeps this answer's value until the poll has ended. */
+    void keeps(Answer.Known known) {
+        hold(known.state().valueBytes());
     }
 
     /** Nobody needs more answers. */

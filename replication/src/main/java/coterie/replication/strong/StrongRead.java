@@ -64,10 +64,11 @@ final class StrongRead implements Poll.Listener {
 
     @Override
     public void said(NodeId from, Answer answer) {
-        Reading.Progress progress =
-                answer instanceof Answer.Known known
-                        ? reading.answered(from, known)
-                        : Reading.Progress.OPEN;
+        Reading.Progress progress = Reading.Progress.OPEN;
+        if (answer instanceof Answer.Known known) {
+            poll.keeps(known);
+            progress = reading.answered(from, known);
+        }
         if (progress != Reading.Progress.OPEN) {
             poll.stop();
         }

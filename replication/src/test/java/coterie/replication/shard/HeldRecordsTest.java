@@ -16,10 +16,14 @@ import coterie.replication.api.StrongRequest;
 import coterie.replication.api.StrongRequest.Change;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.message.RegisterReply;
+import coterie.replication.message.Reply;
 import coterie.replication.message.Request;
 import coterie.replication.register.Condition;
 import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.storage.SharedRecord;
 import coterie.storage.version.Content;
+import coterie.storage.version.Siblings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -100,6 +104,41 @@ class HeldRecordsTest {
     }
 
     @Test
+    void aReadThatWasShedHoldsNoLaterReply() {
+        Stage three = new Stage(3, 64);
+        NodeId other = new NodeId("n3");
+        Key key =
+                IntStream.range(0, 1_000)
+                        .mapToObj(Stage::key)
+                        .filter(one -> !Troupe.primaries(three.ring(), one, 2).contains(Stage.ONE))
+                        .findFirst()
+                        .orElseThrow();
+        Siblings large = Stage.written(1, new Content("a/b", new byte[RECORD_BYTES]));
+        three.store(three.two(), key, large);
+        HeldRecords records = three.one().context().heldRecords();
+        three.one()
+                .shard()
+                .coordinator()
+                .get(
+                        new GetRequest(
+                                key, null, 2, Count.Word.ALL, Quorum.Kind.SLOPPY, TIMEOUT_NANOS),
+                        read::add);
+        records.add(NodeSettings.DEFAULT.heldBytes());
+        three.pass(10);
+        assertThat(read).containsExactly(Failure.Overloaded.OVERLOADED);
+        records.add(-1);
+
+        long id = three.saidTo(other, Request.Read.class).getFirst().id();
+        three.one()
+                .shard()
+                .take(
+                        other,
+                        new Reply.HeldReply(id, Stage.EPOCH, new SharedRecord(large, 2), true));
+
+        assertThat(records.areTooMany()).isFalse();
+    }
+
+    @Test
     void noRequestIsTakenUntilThoseThatHoldTheRoomHaveEnded() {
         leaveRoomFor(1);
         get(KEY, 2);
@@ -124,20 +163,32 @@ class HeldRecordsTest {
         assertThat(held.areTooMany()).isFalse();
     }
 
-    @Test
-    void aStrongReadHoldsItsValueWhileItWaitsForASecondReplica() {
-        Troupe troupe = new Troupe(2, 4);
-        for (String node : List.of("n1", "n2")) {
+    private static Troupe withStrongKeys(int nodes) {
+        Troupe troupe = new Troupe(nodes, 4);
+        for (int i = 1; i <= nodes; i++) {
+            String node = "n" + i;
             troupe.node(node)
                     .findDisk(id -> troupe.agree(new Command.SetDisk(Troupe.id(node), id)));
         }
         troupe.pass(20);
-        Node first =
-                troupe.node(
-                        Troupe.primaries(troupe.membership().ring(), KEY, 2).getFirst().value());
+        return troupe;
+    }
+
+    private static Node primary(Troupe troupe, int place) {
+        return troupe.node(Troupe.primaries(troupe.membership().ring(), KEY, 3).get(place).value());
+    }
+
+    private static void writeStrongly(Node node) {
         Content value = new Content("a/b", new byte[RECORD_BYTES]);
         Change write = new Change(Condition.Always.ALWAYS, value, null);
-        first.strongKeys().strong(new StrongRequest(KEY, write, null, TIMEOUT_NANOS), _ -> {});
+        node.strongKeys().strong(new StrongRequest(KEY, write, null, TIMEOUT_NANOS), _ -> {});
+    }
+
+    @Test
+    void aStrongReadHoldsItsValueWhileItWaitsForASecondReplica() {
+        Troupe troupe = withStrongKeys(3);
+        Node first = primary(troupe, 0);
+        writeStrongly(first);
         troupe.pass(500);
         troupe.onArrival((_, message) -> !(message instanceof RegisterReply.Said));
         first.heldRecords().add(NodeSettings.DEFAULT.heldBytes() - RECORD_BYTES);
@@ -148,6 +199,26 @@ class HeldRecordsTest {
         assertThat(first.heldRecords().areTooMany()).isTrue();
         troupe.pass(10_000);
         assertThat(first.heldRecords().areTooMany()).isFalse();
+    }
+
+    @Test
+    void aStrongWriteHoldsNoOldValueWhileItsLastReplicaIsLate() {
+        Troupe troupe = withStrongKeys(3);
+        Node second = primary(troupe, 1);
+        writeStrongly(second);
+        troupe.pass(500);
+        troupe.silence(primary(troupe, 0).self().value());
+        second.connected(primary(troupe, 0).self());
+        second.heldRecords().add(NodeSettings.DEFAULT.heldBytes() - RECORD_BYTES);
+        long prepares = troupe.count(Event.STRONG_PREPARE);
+
+        writeStrongly(second);
+
+        for (int millis = 0; millis < 1_000; millis++) {
+            troupe.pass(1);
+            assertThat(second.heldRecords().areTooMany()).isFalse();
+        }
+        assertThat(troupe.count(Event.STRONG_PREPARE)).isGreaterThan(prepares);
     }
 
     @Test

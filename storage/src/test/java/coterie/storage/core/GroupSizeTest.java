@@ -44,12 +44,16 @@ class GroupSizeTest {
                     3,
                     new SiblingLimits(100, 2 * VALUE_BYTES));
 
-    private static final IntFunction<Slot> OWN = key -> new Slot.Own(EngineProbe.key("k" + key));
-    private static final IntFunction<Slot> HINT =
-            key -> new Slot.Hint(new NodeId("n2"), EngineProbe.key("k" + key));
-
     private final SimulatedHarness shard =
             new SimulatedHarness(new EngineHarness.Bounds(KEYS, 1L << 30, 1L << 30));
+
+    private static Slot own(int key) {
+        return new Slot.Own(EngineProbe.key("k" + key));
+    }
+
+    private static Slot hint(int key) {
+        return new Slot.Hint(new NodeId("n2"), EngineProbe.key("k" + key));
+    }
 
     private static SharedRecord record(int actor, int valueBytes) {
         Dot dot = new Dot(new Actor(actor, 1), 1);
@@ -80,38 +84,38 @@ class GroupSizeTest {
 
     @Test
     void aGroupEndsWithTheRecordsThatItWrites() {
-        groupsOf(OWN, new Merge(LARGE, false));
+        groupsOf(GroupSizeTest::own, new Merge(LARGE, false));
 
-        assertThat(groupsOf(OWN, new Merge(SMALL, false)))
+        assertThat(groupsOf(GroupSizeTest::own, new Merge(SMALL, false)))
                 .containsExactly(RECORDS_OF_A_GROUP, RECORDS_OF_A_GROUP, 1);
     }
 
     /** Each is there as bytes and as a record. */
     @Test
     void aGroupEndsWithTheHintsThatItWrites() {
-        groupsOf(HINT, new KeepHint(LARGE, true));
+        groupsOf(GroupSizeTest::hint, new KeepHint(LARGE, true));
 
         int half = RECORDS_OF_A_GROUP / 2;
-        assertThat(groupsOf(HINT, new KeepHint(SMALL, true)))
+        assertThat(groupsOf(GroupSizeTest::hint, new KeepHint(SMALL, true)))
                 .containsExactly(half, half, half, half, 1);
     }
 
     @Test
     void eachWriteOfOneLargeHintCountsSinceItHasACopyOfItsOwn() {
-        groupsOf(HINT, new KeepHint(LARGE, true));
+        groupsOf(GroupSizeTest::hint, new KeepHint(LARGE, true));
 
-        assertThat(groupsOf(_ -> HINT.apply(0), BESIDE))
+        assertThat(groupsOf(_ -> hint(0), BESIDE))
                 .containsExactly(RECORDS_OF_A_GROUP - 1, RECORDS_OF_A_GROUP - 1, 3);
     }
 
     /** They need no sync, so the queue shows how many a turn has taken. */
     @Test
     void recordsThatAreKeptAsTheyAreCountToo() {
-        groupsOf(OWN, new Merge(LARGE, false));
-        groupsOf(OWN, new Merge(SMALL, false));
+        groupsOf(GroupSizeTest::own, new Merge(LARGE, false));
+        groupsOf(GroupSizeTest::own, new Merge(SMALL, false));
         UpdateQueue queue = ((Engine) shard.engine()).queue();
         for (int key = 0; key < KEYS; key++) {
-            shard.engine().update(OWN.apply(key), new Merge(SMALL, false), _ -> {});
+            shard.engine().update(own(key), new Merge(SMALL, false), _ -> {});
         }
 
         shard.runUntil(() -> queue.size() < KEYS);
@@ -121,8 +125,8 @@ class GroupSizeTest {
 
     @Test
     void writesOfOneLargeRecordStillShareAGroup() {
-        groupsOf(OWN, new Merge(LARGE, false));
+        groupsOf(GroupSizeTest::own, new Merge(LARGE, false));
 
-        assertThat(groupsOf(_ -> OWN.apply(0), BESIDE)).containsExactly(KEYS);
+        assertThat(groupsOf(_ -> own(0), BESIDE)).containsExactly(KEYS);
     }
 }
