@@ -48,6 +48,10 @@ final class Network {
         cuts.remove(new Cut(other, one));
     }
 
+    boolean hasCuts() {
+        return !cuts.isEmpty();
+    }
+
     /** Ends every cut. */
     void mend() {
         cuts.clear();

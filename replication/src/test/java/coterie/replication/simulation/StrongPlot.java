@@ -104,7 +104,11 @@ final class StrongPlot {
 
     private void watch() {
         StrongStatus status = status();
-        lossTurns = status.lostPartitions() + status.unrepairedKeys() > 0 ? lossTurns + 1 : 0;
+        // Aftershocks cut links after the healing, and no key is repaired across a cut.
+        boolean seesLoss =
+                status.lostPartitions() + status.unrepairedKeys() > 0
+                        && !cluster.network().hasCuts();
+        lossTurns = seesLoss ? lossTurns + 1 : 0;
         if (lossTurns >= PATIENCE_TURNS) {
             lossTurns = 0;
             beforeLoss = beforeLoss == null ? violations() : beforeLoss;
