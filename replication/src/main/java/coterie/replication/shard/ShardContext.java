@@ -33,6 +33,7 @@ public final class ShardContext {
     private final Calls calls;
     private final UnderWay underWay = new UnderWay();
     private final InFlight inFlight;
+    private final WatchedClock clock;
     private final BackgroundBudget budget;
     private final Set<NodeId> disconnected = new TreeSet<>();
 
@@ -55,11 +56,16 @@ public final class ShardContext {
         this.holders = new Holders(node.self(), rings);
         this.calls = new Calls(parts.environment(), latencies, number);
         this.budget = budget;
+        this.clock = new WatchedClock(parts.environment()::nanos, parts.environment()::wallMillis);
         this.inFlight = new InFlight(parts, settings, budget, node.heldRecords());
     }
 
     public NodeId self() {
         return node.self();
+    }
+
+    public WatchedClock clock() {
+        return clock;
     }
 
     /** Those of the whole node; from any thread. */

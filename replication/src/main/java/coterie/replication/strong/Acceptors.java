@@ -23,9 +23,7 @@ record Acceptors(long epoch, boolean isSettled, long wallMillis) {
 
     static Acceptors now(ShardContext shard) {
         return new Acceptors(
-                shard.epoch().value(),
-                StrongKeySpace.isSettled(shard),
-                shard.environment().wallMillis());
+                shard.epoch().value(), StrongKeySpace.isSettled(shard), shard.clock().wallMillis());
     }
 
     /** What this node knows of the partition, or null where it takes no part in the epoch. */

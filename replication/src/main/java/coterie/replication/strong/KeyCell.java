@@ -65,7 +65,9 @@ record KeyCell(long storedMillis, Register register) {
 
     /** Whether it has been left alone for so long that no request will miss it. */
     boolean isOld(ShardContext shard) {
-        return ageMillis(shard) >= (isAnswer() ? RECEIPT_MILLIS : ROUND_MILLIS);
+        return isAnswer()
+                ? Math.min(ageMillis(shard), shard.clock().steadyMillis()) >= RECEIPT_MILLIS
+                : ageMillis(shard) >= ROUND_MILLIS;
     }
 
     /** Of one that may be forgotten: whether it holds a receipt or a transaction's record. */

@@ -79,6 +79,16 @@ class StrongKeysSimulationTest {
     }
 
     @Test
+    void aRequestIdIsRememberedThoughAllClocksJumpAhead() {
+        run(20_360, 20_360);
+    }
+
+    @Test
+    void aKeyThatCutsKeptFromItsRepairIsNotLost() {
+        run(8_691, 8_691);
+    }
+
+    @Test
     @Tag("long")
     void everyHistoryOfManySeedsIsExplainedByAnOrder() {
         run(Long.getLong("strong.first", 1), Long.getLong("strong.last", LONG_SEEDS));

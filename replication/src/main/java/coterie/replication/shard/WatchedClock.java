@@ -1,0 +1,49 @@
+package coterie.replication.shard;
+
+import java.util.function.LongSupplier;
+
+/**
+ * A shard's wall clock, and for how long it has not jumped ahead of the monotonic one. What it has
+ * stamped is at least as old as the lesser of that time and its age by the stamp. Asking every
+ * replica is not enough, since one bad time server sets all their clocks.
+ */
+public final class WatchedClock {
+
+    static final long TOLERANCE_MILLIS = 1_000;
+
+    private static final long NANOS_PER_MILLI = 1_000_000;
+
+    private final LongSupplier nanos;
+    private final LongSupplier wallMillis;
+    private long steadySinceNanos;
+
+    /** The earliest that the wall clock has put that moment at. */
+    private long steadySinceMillis;
+
+    WatchedClock(LongSupplier nanos, LongSupplier wallMillis) {
+        this.nanos = nanos;
+        this.wallMillis = wallMillis;
+        this.steadySinceNanos = nanos.getAsLong();
+        this.steadySinceMillis = wallMillis.getAsLong();
+    }
+
+    /** The time for a stamp. */
+    public long wallMillis() {
+        long nowNanos = nanos.getAsLong();
+        long nowMillis = wallMillis.getAsLong();
+        long sinceMillis = nowMillis - (nowNanos - steadySinceNanos) / NANOS_PER_MILLI;
+        if (sinceMillis > steadySinceMillis + TOLERANCE_MILLIS) {
+            steadySinceNanos = nowNanos;
+            steadySinceMillis = nowMillis;
+        } else {
+            steadySinceMillis = Math.min(steadySinceMillis, sinceMillis);
+        }
+        return nowMillis;
+    }
+
+    /** The time since its last jump ahead, or since the shard's start. */
+    public long steadyMillis() {
+        long _ = wallMillis();
+        return (nanos.getAsLong() - steadySinceNanos) / NANOS_PER_MILLI;
+    }
+}
