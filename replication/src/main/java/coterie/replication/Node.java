@@ -59,7 +59,7 @@ public final class Node
     private final NodeId self;
     private final Partitioner partitioner;
     private final NodeSettings settings;
-    private final HeldRecords heldRecords;
+    private final List<HeldRecords> heldRecords;
     private final ShardMap shardMap;
     private final List<Shard> shards;
     private final NodeRepair repair;
@@ -105,7 +105,7 @@ public final class Node
         this.adopted = agreed.membership().epoch();
         this.partitioner = agreed.membership().ring().partitioner();
         this.settings = settings;
-        this.heldRecords = new HeldRecords(settings.heldBytes());
+        this.heldRecords = HeldRecords.ofShards(parts.size(), settings.heldBytes());
         this.shardMap = new ShardMap(parts.size());
         this.shards = new ArrayList<>(parts.size());
         for (ShardParts part : parts) {
@@ -341,8 +341,8 @@ public final class Node
     }
 
     @Override
-    public HeldRecords heldRecords() {
-        return heldRecords;
+    public HeldRecords heldRecords(int shard) {
+        return heldRecords.get(shard);
     }
 
     @Override

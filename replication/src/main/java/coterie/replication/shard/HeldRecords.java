@@ -1,36 +1,57 @@
 package coterie.replication.shard;
 
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
- * How many bytes of records the operations of all of a node's shards hold. A request of a few bytes
- * may wait for a replica with megabytes in hand, so a bound on their number does not spare the
- * heap. Safe from any thread.
+ * How many bytes of records the operations of a node hold. A request of a few bytes may wait for a
+ * replica with megabytes in hand, so a bound on their number does not spare the heap. Each shard
+ * counts its own, and any thread may ask for the sum.
  */
 public final class HeldRecords {
 
-    /** Smaller ones are bounded by the number of requests, and spare the shards this shared sum. */
+    /** Smaller ones are bounded by the number of requests, and change no count that others read. */
     static final long LEAST_COUNTED_BYTES = 8 << 10;
 
+    private final List<HeldRecords> all;
     private final long mostBytes;
-    private final AtomicLong bytes = new AtomicLong();
+    private volatile long ownBytes;
 
-    public HeldRecords(long mostBytes) {
+    private HeldRecords(List<HeldRecords> all, long mostBytes) {
+        this.all = all;
         this.mostBytes = mostBytes;
     }
 
-    /** Counts more of them, or fewer. */
+    /** One for each of so many shards, which share the bound. */
+    public static List<HeldRecords> ofShards(int shards, long mostBytes) {
+        List<HeldRecords> all = new ArrayList<>(shards);
+        while (all.size() < shards) {
+            all.add(new HeldRecords(all, mostBytes));
+        }
+        return List.copyOf(all);
+    }
+
+    /** Counts more of them, or fewer; in its own shard alone. */
     void add(long moreBytes) {
-        bytes.addAndGet(moreBytes);
+        long before = ownBytes;
+        ownBytes = before + moreBytes;
+    }
+
+    private long bytes() {
+        long sum = 0;
+        for (int i = 0; i < all.size(); i++) {
+            sum += all.get(i).ownBytes;
+        }
+        return sum;
     }
 
     /** Whether requests are to be shed until some have ended. */
     public boolean areTooMany() {
-        return bytes.get() >= mostBytes;
+        return bytes() >= mostBytes;
     }
 
     /** Those who have their answer get half, so that a slow replica sheds no request. */
     boolean leaveRoomToLinger() {
-        return bytes.get() <= mostBytes / 2;
+        return bytes() <= mostBytes / 2;
     }
 }

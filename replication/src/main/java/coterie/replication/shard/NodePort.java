@@ -10,7 +10,7 @@ public interface NodePort {
 
     NodeId self();
 
-    HeldRecords heldRecords();
+    HeldRecords heldRecords(int shard);
 
     /** Whether the node holds the member for alive. */
     boolean isReachable(NodeId member);

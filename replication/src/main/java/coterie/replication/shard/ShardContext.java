@@ -32,6 +32,7 @@ public final class ShardContext {
     private final Latencies latencies = new Latencies();
     private final Calls calls;
     private final UnderWay underWay = new UnderWay();
+    private final HeldRecords heldRecords;
     private final InFlight inFlight;
     private final WatchedClock clock;
     private final BackgroundBudget budget;
@@ -57,7 +58,8 @@ public final class ShardContext {
         this.calls = new Calls(parts.environment(), latencies, number);
         this.budget = budget;
         this.clock = new WatchedClock(parts.environment()::nanos, parts.environment()::wallMillis);
-        this.inFlight = new InFlight(parts, settings, budget, node.heldRecords());
+        this.heldRecords = node.heldRecords(number);
+        this.inFlight = new InFlight(parts, settings, budget, heldRecords);
     }
 
     public NodeId self() {
@@ -68,9 +70,8 @@ public final class ShardContext {
         return clock;
     }
 
-    /** Those of the whole node; from any thread. */
     public HeldRecords heldRecords() {
-        return node.heldRecords();
+        return heldRecords;
     }
 
     public NodeSettings settings() {

@@ -68,6 +68,16 @@ class HeldRecordsTest {
     }
 
     @Test
+    void theShardsOfANodeShareTheRoom() {
+        List<HeldRecords> shards = HeldRecords.ofShards(2, 10);
+
+        shards.getFirst().add(9);
+        assertThat(shards).noneMatch(HeldRecords::areTooMany);
+        shards.getLast().add(1);
+        assertThat(shards).allMatch(HeldRecords::areTooMany);
+    }
+
+    @Test
     void readsBeyondTheRoomAreShed() {
         leaveRoomFor(3);
 
@@ -191,14 +201,14 @@ class HeldRecordsTest {
         writeStrongly(first);
         troupe.pass(500);
         troupe.onArrival((_, message) -> !(message instanceof RegisterReply.Said));
-        first.heldRecords().add(NodeSettings.DEFAULT.heldBytes() - RECORD_BYTES);
+        first.heldRecords(0).add(NodeSettings.DEFAULT.heldBytes() - RECORD_BYTES);
 
         first.strongKeys().strong(new StrongRequest(KEY, null, null, TIMEOUT_NANOS), _ -> {});
 
         troupe.pass(10);
-        assertThat(first.heldRecords().areTooMany()).isTrue();
+        assertThat(first.heldRecords(0).areTooMany()).isTrue();
         troupe.pass(10_000);
-        assertThat(first.heldRecords().areTooMany()).isFalse();
+        assertThat(first.heldRecords(0).areTooMany()).isFalse();
     }
 
     @Test
@@ -209,14 +219,14 @@ class HeldRecordsTest {
         troupe.pass(500);
         troupe.silence(primary(troupe, 0).self().value());
         second.connected(primary(troupe, 0).self());
-        second.heldRecords().add(NodeSettings.DEFAULT.heldBytes() - RECORD_BYTES);
+        second.heldRecords(0).add(NodeSettings.DEFAULT.heldBytes() - RECORD_BYTES);
         long prepares = troupe.count(Event.STRONG_PREPARE);
 
         writeStrongly(second);
 
         for (int millis = 0; millis < 1_000; millis++) {
             troupe.pass(1);
-            assertThat(second.heldRecords().areTooMany()).isFalse();
+            assertThat(second.heldRecords(0).areTooMany()).isFalse();
         }
         assertThat(troupe.count(Event.STRONG_PREPARE)).isGreaterThan(prepares);
     }
