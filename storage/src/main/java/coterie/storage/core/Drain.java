@@ -121,7 +121,8 @@ final class Drain {
 
         /**
          * After a failure the pieces are small, whoever waits: each uses the pages again that those
-         * before it have freed, where one large transaction needs new ones for all its rows.
+         * before it have freed, where one large transaction needs new ones for all its rows. Not
+         * during a backup, since LMDB then uses no page twice.
          */
         private int pieceEnd(Memtable.Batch rows, double share) {
             if (hasFailed) {
