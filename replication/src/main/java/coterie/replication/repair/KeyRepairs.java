@@ -12,7 +12,13 @@ import java.util.function.Consumer;
 final class KeyRepairs {
 
     /** The most keys of one exchange that are brought together at a time. */
-    static final int MAX_IN_FLIGHT = 64;
+    private static final int MAX_IN_FLIGHT = 64;
+
+    /**
+     * About the most bytes of their records. The exchanges of a shard share the backlog for a peer
+     * with clients' requests, and what overflows it is dropped.
+     */
+    private static final long WINDOW_BYTES = 4 << 20;
 
     /** What a key costs besides its values. */
     private static final long KEY_BYTES = 512;
@@ -22,6 +28,10 @@ final class KeyRepairs {
     private final Deque<Key> waiting;
     private final Consumer<KeyRepairs> listener;
     private int inFlight;
+
+    /** The most that one key has cost so far; 0 before the first has ended. */
+    private long largestBytes;
+
     private boolean pausing;
     private int repaired;
     private int falseRepairs;
@@ -60,7 +70,7 @@ final class KeyRepairs {
     }
 
     void start() {
-        while (!pausing && failed == 0 && inFlight < MAX_IN_FLIGHT && !waiting.isEmpty()) {
+        while (!pausing && failed == 0 && inFlight < window() && !waiting.isEmpty()) {
             repair(waiting.remove());
         }
         boolean nothingLeft = waiting.isEmpty() || failed > 0;
@@ -68,6 +78,11 @@ final class KeyRepairs {
             pausing = true;
             listener.accept(this);
         }
+    }
+
+    /** The first key goes alone, since a peer's lists do not say how large its records are. */
+    private int window() {
+        return largestBytes == 0 ? 1 : Math.clamp(WINDOW_BYTES / largestBytes, 1, MAX_IN_FLIGHT);
     }
 
     private void repair(Key key) {
@@ -79,6 +94,7 @@ final class KeyRepairs {
 
     private void ended(KeyRepair.Ending ending, long bytes) {
         inFlight--;
+        largestBytes = Math.max(largestBytes, KEY_BYTES + bytes);
         switch (ending) {
             case REPAIRED -> {
                 repaired++;
