@@ -67,6 +67,7 @@
             --add-exports=java.base/sun.nio.ch=ALL-UNNAMED --enable-native-access=ALL-UNNAMED
             --sun-misc-unsafe-memory-access=allow</jvm.access.flags>
         <tests.jvm.flags/>
+        <tests.forks>2</tests.forks>
         <fuzz.inputs>2000</fuzz.inputs>
     </properties>
 
@@ -417,8 +418,7 @@
                 <configuration>
                     <argLine>${jvm.access.flags} -ea -Xmx1g -XX:+UseSerialGC ${tests.jvm.flags}</argLine>
                     <excludedGroups>${tests.excluded.tags}</excludedGroups>
-                    <!-- Tests of whole nodes mostly wait, for leases and probes. -->
-                    <forkCount>2</forkCount>
+                    <forkCount>${tests.forks}</forkCount>
                     <trimStackTrace>false</trimStackTrace>
                     <systemPropertyVariables>
                         <!-- The repository's root, for tests that read its files or start ./coterie. -->

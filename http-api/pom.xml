@@ -12,6 +12,11 @@
     <name>Coterie HTTP API</name>
     <description>HTTP routes, configuration, the command line and the node's main</description>
 
+    <properties>
+        <!-- Tests of whole nodes mostly wait, for leases and probes. NodeUnderTest has ports for so many. -->
+        <tests.forks>3</tests.forks>
+    </properties>
+
     <dependencies>
         <dependency>
             <groupId>io.coterie</groupId>

@@ -197,10 +197,11 @@ class ManualCommandsTest {
                         .directory(folder.toFile())
                         .redirectErrorStream(true)
                         .redirectOutput(output.toFile());
-        shell.environment().put("COTERIE_CLASSPATH", System.getProperty("java.class.path"));
+        shell.environment().put("COTERIE_CLASSPATH", ArchivedClasses.CLASS_PATH);
         shell.environment().put("COTERIE_URL", "http://" + here.get("127.0.0.1:8101"));
         // The optimising compiler would take the cores from nodes that live for seconds.
-        shell.environment().put("COTERIE_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+        shell.environment()
+                .put("COTERIE_JAVA_OPTS", "-XX:TieredStopAtLevel=1 " + ArchivedClasses.FLAG);
         shell.environment().put("CURL_HOME", folder.toString());
         try {
             Process process = shell.start();

@@ -21,14 +21,18 @@ import java.util.stream.Stream;
 final class NodeUnderTest implements AutoCloseable {
 
     private static final long PATIENCE_SECONDS = 60;
-    private static final int PORTS = 6_000;
+    private static final int PORTS = 5_000;
 
     /**
-     * Each of the two processes that run tests has its own range, with room for a dev cluster's
+     * Each of the three processes that run tests has its own range, with room for a dev cluster's
      * peers above it.
      */
     private static final int LEAST_PORT =
-            "fork-2".equals(System.getProperty("coterie.fork")) ? 23_000 : 15_000;
+            switch (System.getProperty("coterie.fork", "")) {
+                case "fork-2" -> 20_000;
+                case "fork-3" -> 26_000;
+                default -> 14_000;
+            };
 
     private static final AtomicInteger nextPort =
             new AtomicInteger((int) (System.nanoTime() / 1_000 % PORTS));
@@ -49,21 +53,7 @@ final class NodeUnderTest implements AutoCloseable {
 
     /** Starts one whose Java is told more. */
     static NodeUnderTest start(Path folder, List<String> javaOptions, String... arguments) {
-        List<String> command =
-                new ArrayList<>(
-                        List.of(
-                                ProcessHandle.current().info().command().orElseThrow(),
-                                "--add-opens=java.base/java.nio=ALL-UNNAMED",
-                                "--add-exports=java.base/sun.nio.ch=ALL-UNNAMED",
-                                "--enable-native-access=ALL-UNNAMED",
-                                "--sun-misc-unsafe-memory-access=allow",
-                                "-Xmx256m",
-                                "-XX:+UseSerialGC",
-                                "-XX:TieredStopAtLevel=1",
-                                "-Xlog:disable",
-                                "-Xlog:all=error:stderr",
-                                "-cp",
-                                System.getProperty("java.class.path")));
+        List<String> command = new ArrayList<>(ArchivedClasses.java());
         command.addAll(javaOptions);
         command.add("coterie.cli.Main");
         command.addAll(List.of(arguments));
