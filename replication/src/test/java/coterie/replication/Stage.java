@@ -67,7 +67,7 @@ public final class Stage {
     private static final long HOP_NANOS = VirtualTime.MILLI;
     private static final long SYNC_NANOS = 5 * VirtualTime.MILLI;
     private static final long UNHURRIED = 1L << 40;
-    private static final long HINT_BYTES = 1L << 20;
+    private static final long HINT_BYTES = 1L << 26;
 
     private final Ring ring;
     private final NodeSettings settings;

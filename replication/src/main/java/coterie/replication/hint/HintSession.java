@@ -57,6 +57,7 @@ final class HintSession extends Delivery {
     private @Nullable Long resumeAfter = 0L;
     private boolean reading;
     private boolean leftOver;
+    private boolean hasMovedAny;
 
     /**
      * @param inReach whether hints can be brought to the target, or only the oldest be looked after
@@ -148,13 +149,15 @@ final class HintSession extends Delivery {
 
     private void reroute(HintScan.Entry entry) {
         Consumer<Boolean> ended =
-                begin(isDone -> {
-                    leftOver |= !isDone;
-                    if (isDone) {
-                        shard().happened(Event.HINT_REROUTED);
-                        remove(entry);
-                    }
-                });
+                begin(
+                        weightBytes(entry),
+                        isDone -> {
+                            leftOver |= !isDone;
+                            if (isDone) {
+                                shard().happened(Event.HINT_REROUTED);
+                                remove(entry);
+                            }
+                        });
         new RerouteHint(
                         shard(),
                         entry,
@@ -222,12 +225,16 @@ final class HintSession extends Delivery {
         Owed owed =
                 new Owed(shard().rings().partitionOf(entry.key()), target, Owed.Reason.MISSED_HINT);
         Consumer<Boolean> noted =
-                begin(_ ->
-                        shard().engine().update(slot(entry), new GiveUp(expected(entry)), _ -> {}));
+                begin(
+                        0,
+                        _ ->
+                                shard().engine()
+                                        .update(slot(entry), new GiveUp(expected(entry)), _ -> {}));
         shard().engine().change(new OwedChange.Note(owed), () -> noted.accept(true));
     }
 
     private void remove(HintScan.Entry entry) {
+        hasMovedAny = true;
         shard().engine().update(slot(entry), new Delivered(expected(entry)), _ -> {});
     }
 
@@ -239,9 +246,10 @@ final class HintSession extends Delivery {
         return new Slot.Hint(target, entry.key());
     }
 
+    /** Large hints keep the window full all the time, so that alone is no reason to back off. */
     @Override
     protected void expired() {
-        finish(!isFull());
+        finish(hasMovedAny || !isFull());
     }
 
     private void finish(boolean well) {

@@ -120,7 +120,7 @@ final class RerouteHint extends Delivery {
     private void owe(NodeId primary) {
         PartitionId partition = shard().rings().partitionOf(key);
         Owed owed = new Owed(partition, primary, Owed.Reason.MISSED_HINT);
-        Consumer<Boolean> noted = begin(_ -> {});
+        Consumer<Boolean> noted = begin(0, _ -> {});
         shard().engine().change(new OwedChange.Note(owed), () -> noted.accept(true));
     }
 

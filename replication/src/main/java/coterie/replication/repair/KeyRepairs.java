@@ -1,6 +1,7 @@
 package coterie.replication.repair;
 
 import coterie.replication.shard.Event;
+import coterie.replication.shard.Window;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import java.util.ArrayDeque;
@@ -14,12 +15,6 @@ final class KeyRepairs {
     /** The most keys of one exchange that are brought together at a time. */
     private static final int MAX_IN_FLIGHT = 64;
 
-    /**
-     * About the most bytes of their records. The exchanges of a shard share the backlog for a peer
-     * with clients' requests, and what overflows it is dropped.
-     */
-    private static final long WINDOW_BYTES = 4 << 20;
-
     /** What a key costs besides its values. */
     private static final long KEY_BYTES = 512;
 
@@ -27,10 +22,13 @@ final class KeyRepairs {
     private final NodeId peer;
     private final Deque<Key> waiting;
     private final Consumer<KeyRepairs> listener;
-    private int inFlight;
+    private final Window inFlight = new Window(MAX_IN_FLIGHT);
 
-    /** The most that one key has cost so far; 0 before the first has ended. */
-    private long largestBytes;
+    /**
+     * What the next key is taken to cost, since a peer's lists name no sizes. It rises at once with
+     * a large record, and sinks by a quarter with each small one.
+     */
+    private long expectedBytes = Window.BYTES;
 
     private boolean pausing;
     private int repaired;
@@ -70,31 +68,27 @@ final class KeyRepairs {
     }
 
     void start() {
-        while (!pausing && failed == 0 && inFlight < window() && !waiting.isEmpty()) {
+        while (!pausing && failed == 0 && !inFlight.isFull() && !waiting.isEmpty()) {
             repair(waiting.remove());
         }
         boolean nothingLeft = waiting.isEmpty() || failed > 0;
-        if (nothingLeft && inFlight == 0 && !pausing) {
+        if (nothingLeft && inFlight.isEmpty() && !pausing) {
             pausing = true;
             listener.accept(this);
         }
     }
 
-    /** The first key goes alone, since a peer's lists do not say how large its records are. */
-    private int window() {
-        return largestBytes == 0 ? 1 : Math.clamp(WINDOW_BYTES / largestBytes, 1, MAX_IN_FLIGHT);
-    }
-
     private void repair(Key key) {
-        inFlight++;
+        long counted = expectedBytes;
+        inFlight.add(counted);
         KeyRepair[] one = new KeyRepair[1];
-        one[0] = new KeyRepair(repair, key, peer, ending -> ended(ending, one[0].bytes()));
+        one[0] = new KeyRepair(repair, key, peer, ending -> ended(ending, counted, one[0].bytes()));
         one[0].start();
     }
 
-    private void ended(KeyRepair.Ending ending, long bytes) {
-        inFlight--;
-        largestBytes = Math.max(largestBytes, KEY_BYTES + bytes);
+    private void ended(KeyRepair.Ending ending, long counted, long bytes) {
+        inFlight.remove(counted);
+        expectedBytes = Math.max(bytes, expectedBytes * 3 / 4);
         switch (ending) {
             case REPAIRED -> {
                 repaired++;

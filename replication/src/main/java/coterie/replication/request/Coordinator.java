@@ -123,7 +123,7 @@ public final class Coordinator {
         Consumer<ReadOutcome> once =
                 outcome -> {
                     long left = deadline - shard.environment().nanos();
-                    if (left > 0 && lacksContextAlone(outcome) && shard.underWay().mayRepair()) {
+                    if (left > 0 && lacksContextAlone(outcome) && Survey.hasRoom(shard)) {
                         readAllThatIsKnown(request, terms, left, outcome, listener);
                     } else {
                         listener.accept(outcome);

@@ -384,7 +384,7 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
             // Those that only an earlier n names get no new copies.
             behind.retainAll(round.primaries().subList(0, round.quorum().n()));
         }
-        if (!behind.isEmpty() && shard().underWay().mayRepair()) {
+        if (!behind.isEmpty() && !shard().underWay().repairs().isFull()) {
             int copies = Math.max(replies.copies(), round.quorum().n());
             new ReadRepair(shard(), request.key()).start(behind, new SharedRecord(merged, copies));
         }

@@ -16,6 +16,7 @@ final class ReadRepair extends ReplicationOperation {
     static final long TIMEOUT_NANOS = 5_000_000_000L;
 
     private int outstanding;
+    private long bytes;
 
     ReadRepair(ShardContext shard, Key key) {
         super(shard, key, TIMEOUT_NANOS);
@@ -23,6 +24,8 @@ final class ReadRepair extends ReplicationOperation {
 
     void start(List<NodeId> behind, SharedRecord record) {
         outstanding = behind.size();
+        bytes = record.siblings().sizeBytes();
+        shard().underWay().repairs().add(bytes);
         armDeadline();
         behind.forEach(node -> replicate(Target.primary(node), record));
     }
@@ -54,6 +57,6 @@ final class ReadRepair extends ReplicationOperation {
 
     private void finish() {
         end();
-        shard().underWay().repairEnded();
+        shard().underWay().repairs().remove(bytes);
     }
 }

@@ -62,7 +62,12 @@ final class Survey extends Operation implements Calls.Asker<Reply.HeldReply> {
         rounds.add(primaries);
     }
 
+    static boolean hasRoom(ShardContext shard) {
+        return !shard.underWay().surveys().isFull();
+    }
+
     void start() {
+        shard().underWay().surveys().add(0);
         armDeadline();
         proceed();
     }
@@ -117,7 +122,7 @@ final class Survey extends Operation implements Calls.Asker<Reply.HeldReply> {
     private void finish(@Nullable CausalContext result) {
         if (!hasEnded()) {
             end();
-            shard().underWay().repairEnded();
+            shard().underWay().surveys().remove(0);
             listener.accept(result);
         }
     }

@@ -27,7 +27,7 @@ public abstract class Delivery extends Operation {
     private static final UpdateOutcome OVERLOADED =
             new UpdateOutcome.Rejected(UpdateOutcome.Cause.OVERLOADED);
 
-    private int underWay;
+    private final Window underWay = new Window(WINDOW);
     private boolean isPausing;
     private int changedHere;
 
@@ -53,24 +53,25 @@ public abstract class Delivery extends Operation {
 
     /** Whether as much is under way as may be. */
     protected final boolean isFull() {
-        return underWay >= WINDOW;
+        return underWay.isFull();
     }
 
     /** Whether nothing is under way, and no pause either. */
     protected final boolean isIdle() {
-        return !isPausing && underWay == 0;
+        return !isPausing && underWay.isEmpty();
     }
 
     /**
      * Counts something as under way until what is returned hears of its end.
      *
+     * @param bytes of the record that it moves, if any
      * @param ended is told whether it went well, unless the operation has ended before
      */
-    protected final Consumer<Boolean> begin(Consumer<Boolean> ended) {
-        underWay++;
+    protected final Consumer<Boolean> begin(long bytes, Consumer<Boolean> ended) {
+        underWay.add(bytes);
         return well -> {
             if (!hasEnded()) {
-                underWay--;
+                underWay.remove(bytes);
                 ended.accept(well);
             }
             if (!hasEnded()) {
@@ -85,7 +86,7 @@ public abstract class Delivery extends Operation {
      * @param ended is told whether the node holds it durably
      */
     protected final void bring(NodeId to, Key key, SharedRecord record, Consumer<Boolean> ended) {
-        Consumer<Boolean> told = begin(ended);
+        Consumer<Boolean> told = begin(record.siblings().sizeBytes(), ended);
         if (to.equals(shard().self())) {
             merge(key, record, told);
         } else if (!ask(to, id -> deliver(id, key, record), new Receiver(told))) {

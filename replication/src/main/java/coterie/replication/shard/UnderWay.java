@@ -15,11 +15,12 @@ public final class UnderWay {
     /** The most that wait for late replies after their answer. */
     static final int MAX_LINGERING = 1_024;
 
-    /** The most read repairs under way; a read beyond leaves the repair to the next one. */
-    static final int MAX_REPAIRS = 256;
+    /** The most read repairs under way, and the most surveys. */
+    private static final int MAX_AFTER_READS = 256;
 
     private final Set<Operation> lingering = new LinkedHashSet<>();
-    private int repairs;
+    private final Window repairs = new Window(MAX_AFTER_READS);
+    private final Window surveys = new Window(MAX_AFTER_READS);
     private @Nullable Operation first;
     private @Nullable Operation last;
 
@@ -63,17 +64,14 @@ public final class UnderWay {
         lingering.remove(operation);
     }
 
-    /** Whether one more read repair may begin; it is to be told of the end. */
-    public boolean mayRepair() {
-        if (repairs == MAX_REPAIRS) {
-            return false;
-        }
-        repairs++;
-        return true;
+    /** While it is full, a read leaves its repair to the next one. */
+    public Window repairs() {
+        return repairs;
     }
 
-    public void repairEnded() {
-        repairs--;
+    /** They send no records, so large repairs keep none of them from beginning. */
+    public Window surveys() {
+        return surveys;
     }
 
     /** Tells each that the ring has changed, but for those that end meanwhile. */

@@ -10,41 +10,62 @@ import coterie.ring.PartitionId;
 import coterie.storage.version.Content;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import java.util.function.IntUnaryOperator;
+import org.junit.jupiter.api.Test;
 
 /** How many keys are under way at a time, since their records share a backlog with requests. */
 class KeyRepairsTest {
 
     private static final long LATE_MILLIS = 100;
+    private static final int SMALL = 8;
+    private static final int LARGE = 1 << 20;
 
     private final Stage stage = new Stage(2, 8);
 
-    @ParameterizedTest
-    @CsvSource({
-        "8, 200, 64, true",
-        "1000000, 12, 4, true",
-        "1000000, 12, 4, false",
-        "5000000, 3, 1, true"
-    })
-    void theLargerTheRecordsTheFewerAtATime(int bytes, int count, long most, boolean atPeer) {
+    @Test
+    void largeRecordsOfThePeerComeFewAtATime() {
+        assertThat(mostAtATime(stage.two(), 24, _ -> LARGE)).isEqualTo(4);
+    }
+
+    @Test
+    void largeRecordsOfItsOwnGoFewAtATime() {
+        assertThat(mostAtATime(stage.one(), 24, _ -> LARGE)).isEqualTo(4);
+    }
+
+    @Test
+    void aRecordThatIsLargerThanTheWindowGoesAlone() {
+        assertThat(mostAtATime(stage.two(), 3, _ -> 5 * LARGE)).isEqualTo(1);
+    }
+
+    @Test
+    void smallRecordsAmongLargeOnesLetFewMoreGo() {
+        assertThat(mostAtATime(stage.two(), 48, i -> i % 2 == 0 ? SMALL : LARGE)).isBetween(4L, 6L);
+    }
+
+    @Test
+    void smallRecordsGoManyAtATimeAlsoAfterALargeOne() {
+        assertThat(mostAtATime(stage.two(), 300, i -> i == 0 ? LARGE : SMALL)).isEqualTo(64);
+    }
+
+    /** Repairs keys that one node alone holds, with values of so many bytes by their place. */
+    private long mostAtATime(Stage.Actors holder, int count, IntUnaryOperator bytes) {
         List<Key> keys = stage.keysOf(PartitionId.of(0), count);
-        Content value = new Content("text/plain", new byte[bytes]);
-        for (Key key : keys) {
-            stage.store(atPeer ? stage.two() : stage.one(), key, Stage.written(1, value));
+        for (int i = 0; i < count; i++) {
+            Content value = new Content("text/plain", new byte[bytes.applyAsInt(i)]);
+            stage.store(holder, keys.get(i), Stage.written(1, value));
         }
         stage.delayTwo(LATE_MILLIS);
         List<KeyRepairs> ended = new ArrayList<>();
 
         new KeyRepairs(stage.one().repair(), Stage.TWO, keys, ended::add).start();
-        long atATime = 0;
+        long most = 0;
         for (int step = 0; step < 200; step++) {
             long asked = stage.said(Stage.ONE, Request.Read.class).size();
-            atATime = Math.max(atATime, asked - stage.count(Event.KEY_REPAIRED));
+            most = Math.max(most, asked - stage.count(Event.KEY_REPAIRED));
             stage.pass(LATE_MILLIS / 2);
         }
 
         assertThat(ended).extracting(KeyRepairs::repaired).containsExactly(count);
-        assertThat(atATime).isEqualTo(most);
+        return most;
     }
 }

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.replication.shard.Event;
 import coterie.ring.NodeId;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What a read repairs after its answer, and how much of that may be under way. */
 class ReadRepairTest {
@@ -21,7 +23,7 @@ class ReadRepairTest {
 
     @Test
     void aReplicaThatWasBehindIsRepairedThoughItsReplyCameAfterTheAnswer() {
-        leaveBehindN3();
+        leaveBehindN3("a");
         cluster.stall("n2", 100);
         cluster.stall("n3", 300);
 
@@ -35,12 +37,13 @@ class ReadRepairTest {
         assertThat(cluster.violations()).isEmpty();
     }
 
-    @Test
-    void repairsBeyondTheBoundAreLeftToLaterReads() {
-        leaveBehindN3();
+    @ParameterizedTest
+    @CsvSource({"0, " + MAX_IN_FLIGHT, "1048576, 4"})
+    void repairsBeyondTheBoundAreLeftToLaterReads(int padding, int most) {
+        leaveBehindN3("a" + ".".repeat(padding));
         cluster.record();
 
-        for (int i = 0; i < MAX_IN_FLIGHT + BEYOND; i++) {
+        for (int i = 0; i < most + BEYOND; i++) {
             cluster.sloppyRead("n1", 3, 3);
         }
         cluster.pass(1);
@@ -53,7 +56,7 @@ class ReadRepairTest {
                         .lines()
                         .filter(line -> line.contains("n1 → n3") && line.contains("Replicate"))
                         .count();
-        assertThat(repairs).isEqualTo(MAX_IN_FLIGHT);
+        assertThat(repairs).isEqualTo(most);
 
         cluster.mend();
         cluster.pass(20_000);
@@ -80,9 +83,9 @@ class ReadRepairTest {
         assertThat(cluster.violations()).isEmpty();
     }
 
-    private void leaveBehindN3() {
+    private void leaveBehindN3(String value) {
         cluster.cutOff("n3");
-        cluster.write("n1", "a", 3, 2);
+        cluster.write("n1", value, 3, 2);
         cluster.rest();
         cluster.mend();
         cluster.rest();
