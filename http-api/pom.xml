@@ -183,5 +183,12 @@
                 </plugins>
             </build>
         </profile>
+        <profile>
+            <id>long</id>
+            <properties>
+                <!-- The long tests keep the cores busy, and some hold an answer to a time. -->
+                <tests.forks>2</tests.forks>
+            </properties>
+        </profile>
     </profiles>
 </project>

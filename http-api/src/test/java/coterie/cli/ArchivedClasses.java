@@ -25,13 +25,13 @@ final class ArchivedClasses {
     static final String CLASS_PATH = jars();
 
     /** A JVM with another class path or collector passes over it. */
-    static final String FLAG = "-XX:SharedArchiveFile=" + archive();
+    static final Path ARCHIVE = archive();
 
     private ArchivedClasses() {}
 
     /** The command line of a JVM that starts quickly, up to the main class. */
     static List<String> java() {
-        return java(FLAG);
+        return java("-XX:SharedArchiveFile=" + ARCHIVE);
     }
 
     private static List<String> java(String archiveFlag) {

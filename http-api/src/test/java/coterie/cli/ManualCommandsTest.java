@@ -110,6 +110,8 @@ class ManualCommandsTest {
                 "#!/bin/sh\nexec '" + ROOT.resolve("coterie") + "' \"$@\"\n");
         Files.setPosixFilePermissions(
                 folder.resolve("coterie"), PosixFilePermissions.fromString("rwx------"));
+        // The launcher splits its options at blanks, which the archive's own path may have.
+        Files.copy(ArchivedClasses.ARCHIVE, folder.resolve("node.jsa"));
         Files.createDirectory(folder.resolve("samples"));
         Files.copy(ROOT.resolve(CITIES), folder.resolve(CITIES));
         List<Integer> ports = NodeUnderTest.freePorts(6);
@@ -201,7 +203,7 @@ class ManualCommandsTest {
         shell.environment().put("COTERIE_URL", "http://" + here.get("127.0.0.1:8101"));
         // The optimising compiler would take the cores from nodes that live for seconds.
         shell.environment()
-                .put("COTERIE_JAVA_OPTS", "-XX:TieredStopAtLevel=1 " + ArchivedClasses.FLAG);
+                .put("COTERIE_JAVA_OPTS", "-XX:TieredStopAtLevel=1 -XX:SharedArchiveFile=node.jsa");
         shell.environment().put("CURL_HOME", folder.toString());
         try {
             Process process = shell.start();
