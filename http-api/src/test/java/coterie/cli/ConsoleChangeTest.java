@@ -7,6 +7,7 @@ import coterie.config.SettingSources;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -44,6 +45,30 @@ class ConsoleChangeTest {
                         .isEqualTo("tea");
             }
             assertThat(browser.complaints()).isEmpty();
+        }
+    }
+
+    @Test
+    void aButtonKeepsTheFocusWhileTheLinesAboveItComeAndGo(@TempDir Path folder) throws Exception {
+        String script =
+                """
+                const from = (file) => import(new URL(file, document.querySelector("script[src]").src));
+                return Promise.all([from("dom.js"), from("progress.js")]).then(([dom, { progressCard }]) => {
+                  const place = document.body.appendChild(dom.h("div"));
+                  const draw = (waitsFor) =>
+                    dom.show(place, progressCard({ kind: "set", member: "n4", waitsFor }, dom.h("button", {}, "Stop")));
+                  draw([]);
+                  place.querySelector("button").focus();
+                  draw([{ member: "n2", to: "copy", silentSeconds: 1 }]);
+                  draw([]);
+                  return document.activeElement.tagName;
+                });
+                """;
+        try (Browser browser = new Browser();
+                ClusterHere cluster = new ClusterHere(folder, 1, new SettingSources())) {
+            browser.open(cluster.url(0));
+
+            assertThat(browser.run(script)).isEqualTo("BUTTON");
         }
     }
 
