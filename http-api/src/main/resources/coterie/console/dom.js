@@ -38,30 +38,31 @@ export function svg(tag, attributes = {}, ...content) {
 
 /**
  * Gives an element this content and changes only what differs, so that focus, selection and a screen reader's place
- * stay. An element whose `data-key` differs is replaced, so that no focused button comes to mean something else.
+ * stay. Children are paired by their kind and not by their place, since others come and go before them.
  * @param {Element} parent @param {Content[]} content
  */
 export function show(parent, ...content) {
-  const wanted = nodes(content);
-  const present = [...parent.childNodes];
-  wanted.forEach((next, index) => {
-    const old = present[index];
-    if (!old) parent.append(next);
-    else if (old !== next) patch(old, next);
-  });
-  present.slice(wanted.length).forEach((old) => old.remove());
+  const unpaired = Map.groupBy(parent.childNodes, kindOf);
+  const children = nodes(content).map((next) => patched(unpaired.get(kindOf(next))?.shift(), next));
+  [...unpaired.values()].flat().forEach((old) => old.remove());
+  let place = parent.firstChild;
+  for (const child of children) {
+    if (child === place) place = place.nextSibling;
+    else parent.insertBefore(child, place);
+  }
 }
 
-/** @param {ChildNode} old @param {Node} next */
-function patch(old, next) {
+/** A `data-key` makes a kind of its own, so that no focused button comes to mean something else. @param {Node} node */
+const kindOf = (node) => `${node.nodeName} ${node instanceof Element ? node.getAttribute("data-key") : ""}`;
+
+/**
+ * Returns the old node, made equal to the next one, or the next one if it has no pair.
+ * @param {Node | undefined} old @param {Node} next
+ */
+function patched(old, next) {
   if (old instanceof Text && next instanceof Text) {
     if (old.data !== next.data) old.data = next.data;
-  } else if (
-    old instanceof Element &&
-    next instanceof Element &&
-    old.tagName === next.tagName &&
-    old.getAttribute("data-key") === next.getAttribute("data-key")
-  ) {
+  } else if (old instanceof Element && next instanceof Element) {
     for (const name of old.getAttributeNames()) {
       if (!next.hasAttribute(name) && name !== "open") old.removeAttribute(name);
     }
@@ -70,9 +71,8 @@ function patch(old, next) {
     }
     for (const name of HANDLERS) Reflect.set(old, name, Reflect.get(next, name));
     show(old, [...next.childNodes]);
-  } else {
-    old.replaceWith(next);
   }
+  return old ?? next;
 }
 
 /** @param {Content} title @param {Content[]} content */

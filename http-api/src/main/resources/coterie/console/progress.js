@@ -21,21 +21,16 @@ export function progressCard(change, controls) {
       max: progress?.copiesTotal || null,
       value: progress?.copiesTotal ? made : null,
     }),
-    // These lines come and go, and controls that moved with them would lose the focus.
-    h(
-      "div",
-      {},
-      progress &&
-        note(
-          `${made} of ${count(progress.copiesTotal, "replica")} made; ${count(progress.keys, "key")}, ${bytes(progress.bytes)}. `,
-          timeLeft(change, progress.secondsLeft),
-        ),
-      change.waitsFor.map(({ member, to, silentSeconds }) =>
-        h(
-          "p",
-          { class: "warn" },
-          `Waits for ${member} to ${to.replace("-", " ")}; it is out of reach for ${duration(silentSeconds)}.`,
-        ),
+    progress &&
+      note(
+        `${made} of ${count(progress.copiesTotal, "replica")} made; ${count(progress.keys, "key")}, ${bytes(progress.bytes)}. `,
+        timeLeft(change, progress.secondsLeft),
+      ),
+    change.waitsFor.map(({ member, to, silentSeconds }) =>
+      h(
+        "p",
+        { class: "warn" },
+        `Waits for ${member} to ${to.replace("-", " ")}; it is out of reach for ${duration(silentSeconds)}.`,
       ),
     ),
     controls,

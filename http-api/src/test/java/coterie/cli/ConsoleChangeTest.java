@@ -49,26 +49,34 @@ class ConsoleChangeTest {
     }
 
     @Test
-    void aButtonKeepsTheFocusWhileTheLinesAboveItComeAndGo(@TempDir Path folder) throws Exception {
+    void aButtonKeepsTheFocusWhileLinesAndRowsAboveItComeAndGo(@TempDir Path folder)
+            throws Exception {
         String script =
                 """
                 const from = (file) => import(new URL(file, document.querySelector("script[src]").src));
                 return Promise.all([from("dom.js"), from("progress.js")]).then(([dom, { progressCard }]) => {
                   const place = document.body.appendChild(dom.h("div"));
-                  const draw = (waitsFor) =>
-                    dom.show(place, progressCard({ kind: "set", member: "n4", waitsFor }, dom.h("button", {}, "Stop")));
-                  draw([]);
-                  place.querySelector("button").focus();
-                  draw([{ member: "n2", to: "copy", silentSeconds: 1 }]);
-                  draw([]);
-                  return document.activeElement.tagName;
+                  const button = (text) => dom.h("button", {}, text);
+                  const card = (waitsFor) => progressCard({ kind: "set", member: "n4", waitsFor }, button("Stop"));
+                  const table = (...ids) => dom.table("Members", [], ids.map((id) => [id, button(`Leave ${id}`)]));
+                  const focusAfter = (first, ...later) => {
+                    dom.show(place, first);
+                    place.querySelector("button").focus();
+                    later.forEach((content) => dom.show(place, content));
+                    return document.activeElement === document.body ? "lost" : document.activeElement.textContent;
+                  };
+                  return [
+                    focusAfter(card([]), card([{ member: "n2", to: "copy", silentSeconds: 1 }]), card([])),
+                    focusAfter(table("n2"), table("n1", "n2", "n3"), table("n2", "n3")),
+                    focusAfter(table("n2", "n3"), table("n3")),
+                  ].join(", ");
                 });
                 """;
         try (Browser browser = new Browser();
                 ClusterHere cluster = new ClusterHere(folder, 1, new SettingSources())) {
             browser.open(cluster.url(0));
 
-            assertThat(browser.run(script)).isEqualTo("BUTTON");
+            assertThat(browser.run(script)).isEqualTo("Stop, Leave n2, lost");
         }
     }
 
