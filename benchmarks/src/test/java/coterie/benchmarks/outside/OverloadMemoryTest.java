@@ -37,7 +37,7 @@ class OverloadMemoryTest {
         Ground ground =
                 new Ground(
                         QuickLauncher.words(),
-                        Scale.SHORT,
+                        Scale.FULL,
                         KeyDistribution.Name.uniform,
                         1,
                         new Progress(new PrintWriter(Writer.nullWriter())));
@@ -51,6 +51,8 @@ class OverloadMemoryTest {
                                     Ground.VALUE_BYTES,
                                     ground.closed("peak", Mix.A, 2, 2))
                             .loaded();
+            // Warm nodes bear three times the peak of cold ones, which would be no overload.
+            ground.heat(load);
             double peak = ground.rows(List.of(load)).getFirst().perSecond();
             long node = cluster.subject().processes().pids().getFirst();
             List<Future<Long>> samples = new ArrayList<>();
