@@ -43,7 +43,7 @@
         <caffeine.version>3.2.4</caffeine.version>
         <errorprone.version>2.50.0</errorprone.version>
         <hdrhistogram.version>2.2.2</hdrhistogram.version>
-        <jackson.version>2.21.6</jackson.version>
+        <jackson.version>2.21.9</jackson.version>
         <jmh.version>1.37</jmh.version>
         <google-java-format.version>2.0.0</google-java-format.version>
         <jspecify.version>1.0.1</jspecify.version>
@@ -52,13 +52,14 @@
         <lmdbjava.version>0.9.3</lmdbjava.version>
         <logback.version>1.6.10</logback.version>
         <micrometer.version>1.17.2</micrometer.version>
+        <netty.version>4.2.21.Final</netty.version>
         <nullaway.version>0.14.3</nullaway.version>
         <opentelemetry.version>1.69.1</opentelemetry.version>
         <picocli.version>4.7.7</picocli.version>
         <selenium.version>4.53.0</selenium.version>
         <slf4j.version>2.0.17</slf4j.version>
         <spring-security.version>7.2.1</spring-security.version>
-        <vertx.version>5.2.0</vertx.version>
+        <vertx.version>5.2.3</vertx.version>
 
         <!-- Tests tagged "long" run under -Plong only. -->
         <tests.excluded.tags>long</tests.excluded.tags>
@@ -135,6 +136,14 @@
                 <type>pom</type>
                 <scope>import</scope>
             </dependency>
+            <!-- The first import wins, so Jackson and Netty precede Vert.x, which names versions of both. -->
+            <dependency>
+                <groupId>io.netty</groupId>
+                <artifactId>netty-bom</artifactId>
+                <version>${netty.version}</version>
+                <type>pom</type>
+                <scope>import</scope>
+            </dependency>
             <dependency>
                 <groupId>io.vertx</groupId>
                 <artifactId>vertx-dependencies</artifactId>
@@ -150,6 +159,18 @@
                 <scope>import</scope>
             </dependency>
 
+            <dependency>
+                <groupId>io.vertx</groupId>
+                <artifactId>vertx-core</artifactId>
+                <version>${vertx.version}</version>
+                <exclusions>
+                    <!-- Vert.x adds Jackson 3, which it does not need, only when Maven runs on a recent JDK. -->
+                    <exclusion>
+                        <groupId>tools.jackson.core</groupId>
+                        <artifactId>*</artifactId>
+                    </exclusion>
+                </exclusions>
+            </dependency>
             <dependency>
                 <groupId>com.google.errorprone</groupId>
                 <artifactId>error_prone_annotations</artifactId>

@@ -208,4 +208,19 @@ class ClientLimitsTest {
             assertThat(api.store.puts).isEmpty();
         }
     }
+
+    /** CVE-2026-102479: a proxy sees two requests here, and the node must see the same two. */
+    @ParameterizedTest
+    @ValueSource(strings = {"Content-Xength", "content-xength", "Content-Lengtx"})
+    void aHeaderThatResemblesContentLengthDoesNotFrameABody(String name) {
+        String second = "GET /v1/kv/b/absent HTTP/1.1\r\nHost: x\r\n\r\n";
+        try (ApiServer api = new ApiServer(3);
+                RawClient client = api.client()) {
+            client.send(PUT + name + ": " + second.length() + "\r\n\r\n" + second);
+
+            assertThat(client.receive().status()).isEqualTo(204);
+            assertThat(api.request("GET", "/v1/kv/b/k").body()).isEmpty();
+            assertThat(client.receive().status()).isEqualTo(404);
+        }
+    }
 }
