@@ -59,8 +59,9 @@ public record Configuration(Identity identity, Settings settings, List<String> w
         if (ClaimedFolder.isOfFirstRelease(identity.data())) {
             warnings.add(
                     address
-                            + " is not on loopback, and has neither TLS nor a secret. The next "
-                            + "release will refuse that: "
+                            + " is not on loopback and has neither TLS nor a secret, so anybody can"
+                            + " join and read all data. The node starts because version 0.1.0"
+                            + " created its data directory: "
                             + REMEDY);
         } else {
             values.refuse(

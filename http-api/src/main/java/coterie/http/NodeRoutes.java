@@ -89,8 +89,8 @@ final class NodeRoutes {
     }
 
     /**
-     * Of what only grows. The first release showed it without {@code _total}, and that name stays
-     * beside the new one.
+     * Registers a counter. Version 0.1.0 exported it without {@code _total}, so both names are
+     * exported.
      */
     private void counter(
             String name, String description, ToDoubleFunction<StorageStatistics> value) {

@@ -46,8 +46,8 @@ final class Proposals {
     }
 
     /**
-     * The same for a command that the first release would pass over. A new cluster needs a moment
-     * to know that it has no such member.
+     * The same for a command that version 0.1.0 would ignore. A new cluster needs a moment to know
+     * that it has no such member.
      */
     void proposeOnceUpgraded(
             HttpExchange exchange,

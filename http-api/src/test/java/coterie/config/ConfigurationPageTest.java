@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * The tables of {@code docs/configuration.md} are made here, of the settings that there are.
  *
  * <p>To renew them: {@code mvn -o -pl http-api -am test -Dtest=ConfigurationPageTest
- * -Dsurefire.failIfNoSpecifiedTests=false -Dcoterie.renew=true}
+ * -Dcoterie.renew=true}
  */
 class ConfigurationPageTest {
 

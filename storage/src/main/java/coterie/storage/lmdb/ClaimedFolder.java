@@ -68,9 +68,7 @@ public final class ClaimedFolder implements AutoCloseable {
         }
     }
 
-    /**
-     * Whether there is a folder that the first release has made. It need not be claimed for that.
-     */
+    /** Whether there is a directory that version 0.1.0 created. It need not be claimed for that. */
     public static boolean isOfFirstRelease(Path path) {
         try {
             return FolderLabel.read(path).release() == 1;

@@ -36,7 +36,7 @@ record FolderLabel(
      */
     static final int FORMAT = 3;
 
-    /** The format that a folder keeps while the first release may have to open it again. */
+    /** The format that a directory keeps while version 0.1.0 may have to open it again. */
     static final int FORMAT_OF_FIRST_RELEASE = 2;
 
     private static final int RELEASE = 2;
