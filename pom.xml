@@ -61,14 +61,16 @@
         <spring-security.version>7.2.1</spring-security.version>
         <vertx.version>5.2.3</vertx.version>
 
-        <!-- Tests tagged "long" run under -Plong only. -->
-        <tests.excluded.tags>long</tests.excluded.tags>
+        <!-- The tiers of tests; CONTRIBUTING.md describes them. -->
+        <excludedGroups>ci,long</excludedGroups>
         <!-- LMDB's ByteBuffer proxies reach into java.nio; LMDB and Netty load native code and use Unsafe. -->
         <jvm.access.flags>--add-opens=java.base/java.nio=ALL-UNNAMED
             --add-exports=java.base/sun.nio.ch=ALL-UNNAMED --enable-native-access=ALL-UNNAMED
             --sun-misc-unsafe-memory-access=allow</jvm.access.flags>
         <tests.jvm.flags/>
         <tests.forks>2</tests.forks>
+        <!-- Whether the logs of passing tests are discarded. -->
+        <tests.quiet>true</tests.quiet>
         <fuzz.inputs>2000</fuzz.inputs>
     </properties>
 
@@ -389,7 +391,6 @@
                 <version>3.16.0</version>
                 <configuration>
                     <release>${jdk.release}</release>
-                    <fork>true</fork>
                     <parameters>true</parameters>
                     <showWarnings>true</showWarnings>
                     <compilerArgs>
@@ -398,38 +399,11 @@
                              annotations in Vert.x whose own classes are not published with it. -->
                         <arg>-Xlint:all,-processing,-path,-classfile</arg>
                         <arg>-Werror</arg>
-                        <arg>-XDcompilePolicy=simple</arg>
-                        <arg>--should-stop=ifError=FLOW</arg>
-                        <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                        <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-(test-)?sources/.* -Xep:NullAway:ERROR -Xep:DefaultLocale:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:HandleTestAssertionLibraries=true</arg>
-                        <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-                        <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-                        <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-                        <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-                        <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-                        <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-                        <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-                        <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-                        <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-                        <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
-                        <!-- Each javac ends before its optimizing compiler has paid for itself. -->
+                        <!-- When Maven runs on an older JDK, it forks a javac for each compilation. That process
+                             exits before the optimizing JIT compiler pays off. -->
                         <arg>-J-XX:TieredStopAtLevel=1</arg>
                         <arg>-J-XX:+UseSerialGC</arg>
-                        <!-- Guava inside Error Prone; the warning would otherwise count under -Werror. -->
-                        <arg>-J--sun-misc-unsafe-memory-access=allow</arg>
                     </compilerArgs>
-                    <annotationProcessorPaths>
-                        <path>
-                            <groupId>com.google.errorprone</groupId>
-                            <artifactId>error_prone_core</artifactId>
-                            <version>${errorprone.version}</version>
-                        </path>
-                        <path>
-                            <groupId>com.uber.nullaway</groupId>
-                            <artifactId>nullaway</artifactId>
-                            <version>${nullaway.version}</version>
-                        </path>
-                    </annotationProcessorPaths>
                 </configuration>
             </plugin>
             <plugin>
@@ -438,7 +412,6 @@
                 <version>3.6.1</version>
                 <configuration>
                     <argLine>${jvm.access.flags} -ea -Xmx1g -XX:+UseSerialGC ${tests.jvm.flags}</argLine>
-                    <excludedGroups>${tests.excluded.tags}</excludedGroups>
                     <forkCount>${tests.forks}</forkCount>
                     <trimStackTrace>false</trimStackTrace>
                     <systemPropertyVariables>
@@ -446,6 +419,7 @@
                         <coterie.root>${maven.multiModuleProjectDirectory}</coterie.root>
                         <coterie.fork>fork-${surefire.forkNumber}</coterie.fork>
                         <fuzz.inputs>${fuzz.inputs}</fuzz.inputs>
+                        <junit.jupiter.extensions.autodetection.enabled>${tests.quiet}</junit.jupiter.extensions.autodetection.enabled>
                     </systemPropertyVariables>
                 </configuration>
             </plugin>
@@ -454,12 +428,158 @@
 
     <profiles>
         <profile>
-            <!-- Everything, also what takes hours: mvn verify -Plong -->
+            <!-- The second tier of tests, without the first: mvn verify -Pci -->
+            <id>ci</id>
+            <properties>
+                <groups>ci</groups>
+                <excludedGroups>long</excludedGroups>
+            </properties>
+        </profile>
+        <profile>
+            <!-- A test named with -Dtest runs in whichever module and default or CI tier it belongs to. -->
+            <id>named-test</id>
+            <activation>
+                <property>
+                    <name>test</name>
+                </property>
+            </activation>
+            <properties>
+                <excludedGroups>long</excludedGroups>
+                <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
+            </properties>
+        </profile>
+        <profile>
+            <!-- All tiers: mvn verify -Plong. One part of the long tests: add -Dgroups=PART. -->
             <id>long</id>
             <properties>
-                <tests.excluded.tags/>
+                <excludedGroups/>
                 <fuzz.inputs>1000000</fuzz.inputs>
             </properties>
+        </profile>
+        <profile>
+            <!-- Error Prone on all sources and NullAway on main sources: JAVA_HOME=<JDK 25> mvn test-compile -Plint
+                 They run in Maven's own JVM, for which .mvn/jvm.config opens the compiler's packages. -->
+            <id>lint</id>
+            <properties>
+                <errorprone.plugin>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-(test-)?sources/.* -Xep:DefaultLocale:ERROR</errorprone.plugin>
+            </properties>
+            <build>
+                <!-- Classes that another build left up to date would not be checked. -->
+                <directory>${project.basedir}/target/lint</directory>
+                <plugins>
+                    <plugin>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-enforcer-plugin</artifactId>
+                        <executions>
+                            <execution>
+                                <id>lint-needs-jdk-25</id>
+                                <goals>
+                                    <goal>enforce</goal>
+                                </goals>
+                                <configuration>
+                                    <rules>
+                                        <requireJavaVersion>
+                                            <version>${jdk.version.range}</version>
+                                            <message>-Plint needs Maven itself to run on JDK 25: set JAVA_HOME.</message>
+                                        </requireJavaVersion>
+                                    </rules>
+                                </configuration>
+                            </execution>
+                        </executions>
+                    </plugin>
+                    <plugin>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-compiler-plugin</artifactId>
+                        <configuration>
+                            <compilerArgs combine.children="append">
+                                <arg>-XDcompilePolicy=simple</arg>
+                                <arg>--should-stop=ifError=FLOW</arg>
+                                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                            </compilerArgs>
+                            <annotationProcessorPaths>
+                                <path>
+                                    <groupId>com.google.errorprone</groupId>
+                                    <artifactId>error_prone_core</artifactId>
+                                    <version>${errorprone.version}</version>
+                                </path>
+                                <path>
+                                    <groupId>com.uber.nullaway</groupId>
+                                    <artifactId>nullaway</artifactId>
+                                    <version>${nullaway.version}</version>
+                                </path>
+                            </annotationProcessorPaths>
+                        </configuration>
+                        <executions>
+                            <execution>
+                                <id>default-compile</id>
+                                <configuration>
+                                    <compilerArgs combine.children="append">
+                                        <arg>${errorprone.plugin} -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
+                                    </compilerArgs>
+                                </configuration>
+                            </execution>
+                            <execution>
+                                <id>default-testCompile</id>
+                                <configuration>
+                                    <compilerArgs combine.children="append">
+                                        <arg>${errorprone.plugin} -Xep:NullAway:OFF</arg>
+                                    </compilerArgs>
+                                </configuration>
+                            </execution>
+                        </executions>
+                    </plugin>
+                </plugins>
+            </build>
+        </profile>
+        <profile>
+            <!-- What ./coterie builds. Jars are made directly after compilation, so that the build can stop before
+                 the phases that download test libraries and packaging plugins. -->
+            <id>launcher</id>
+            <build>
+                <directory>${project.basedir}/target/launcher-build</directory>
+                <pluginManagement>
+                    <plugins>
+                        <plugin>
+                            <groupId>org.apache.maven.plugins</groupId>
+                            <artifactId>maven-jar-plugin</artifactId>
+                            <executions>
+                                <execution>
+                                    <id>default-jar</id>
+                                    <phase>process-classes</phase>
+                                </execution>
+                                <execution>
+                                    <id>publish-test-fixtures</id>
+                                    <phase>process-test-classes</phase>
+                                </execution>
+                            </executions>
+                        </plugin>
+                    </plugins>
+                </pluginManagement>
+                <plugins>
+                    <plugin>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-enforcer-plugin</artifactId>
+                        <executions>
+                            <execution>
+                                <id>rules-of-the-build</id>
+                                <phase>none</phase>
+                            </execution>
+                        </executions>
+                    </plugin>
+                    <plugin>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-compiler-plugin</artifactId>
+                        <configuration>
+                            <compilerArgs combine.self="override"/>
+                            <!-- The simulator is among the test fixtures. -->
+                            <testExcludes>
+                                <exclude>**/*Test.java</exclude>
+                                <exclude>**/*Contract.java</exclude>
+                            </testExcludes>
+                        </configuration>
+                    </plugin>
+                </plugins>
+            </build>
         </profile>
         <profile>
             <!-- The formatter runs in Maven's own JVM and needs a late JDK there: JAVA_HOME=<JDK 25> mvn spotless:apply -->

@@ -12,6 +12,11 @@
     <name>Coterie benchmarks</name>
     <description>Micro-benchmarks, load from outside, long simulations; and the tests that see every module</description>
 
+    <properties>
+        <!-- These tests take no measurements, and end before the optimizing JIT compiler pays off. -->
+        <tests.jvm.flags>-XX:TieredStopAtLevel=1</tests.jvm.flags>
+    </properties>
+
     <dependencies>
         <dependency>
             <groupId>io.coterie</groupId>
@@ -107,7 +112,7 @@
 
     <profiles>
         <profile>
-            <!-- ./coterie gathers what its tools need besides a node: -Plauncher -Dlauncher.folder=... -->
+            <!-- ./coterie gathers the jars of bench, simulate and protocol. -->
             <id>launcher</id>
             <properties>
                 <maven.test.skip>true</maven.test.skip>
@@ -120,12 +125,12 @@
                         <executions>
                             <execution>
                                 <id>gather-jars</id>
-                                <phase>package</phase>
+                                <phase>process-classes</phase>
                                 <goals>
                                     <goal>copy-dependencies</goal>
                                 </goals>
                                 <configuration>
-                                    <outputDirectory>${launcher.folder}/tools</outputDirectory>
+                                    <outputDirectory>${launcher.directory}</outputDirectory>
                                     <includeScope>runtime</includeScope>
                                 </configuration>
                             </execution>

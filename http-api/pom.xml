@@ -15,6 +15,8 @@
     <properties>
         <!-- Tests of whole nodes mostly wait, for leases and probes. NodeUnderTest has ports for so many. -->
         <tests.forks>3</tests.forks>
+        <!-- These tests run much code briefly: the optimizing JIT compiler would take 40 % of their CPU time. -->
+        <tests.jvm.flags>-XX:TieredStopAtLevel=1</tests.jvm.flags>
     </properties>
 
     <dependencies>
@@ -156,27 +158,17 @@
 
     <profiles>
         <profile>
-            <!-- ./coterie gathers the jars of a node, and runs nothing from these tests. -->
+            <!-- ./coterie runs nothing from these tests. -->
             <id>launcher</id>
-            <properties>
-                <maven.test.skip>true</maven.test.skip>
-            </properties>
             <build>
                 <plugins>
                     <plugin>
                         <groupId>org.apache.maven.plugins</groupId>
-                        <artifactId>maven-dependency-plugin</artifactId>
+                        <artifactId>maven-compiler-plugin</artifactId>
                         <executions>
                             <execution>
-                                <id>gather-jars</id>
-                                <phase>package</phase>
-                                <goals>
-                                    <goal>copy-dependencies</goal>
-                                </goals>
-                                <configuration>
-                                    <outputDirectory>${launcher.folder}/node</outputDirectory>
-                                    <includeScope>runtime</includeScope>
-                                </configuration>
+                                <id>default-testCompile</id>
+                                <phase>none</phase>
                             </execution>
                         </executions>
                     </plugin>
@@ -186,8 +178,9 @@
         <profile>
             <id>long</id>
             <properties>
-                <!-- The long tests keep the cores busy, and some hold an answer to a time. -->
+                <!-- The long tests keep the cores busy, and run long enough for the optimizing JIT compiler. -->
                 <tests.forks>2</tests.forks>
+                <tests.jvm.flags/>
             </properties>
         </profile>
     </profiles>

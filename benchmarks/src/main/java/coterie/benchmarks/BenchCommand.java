@@ -28,6 +28,7 @@ import coterie.benchmarks.repair.UpkeepCommand;
 import coterie.benchmarks.report.ReportCommand;
 import coterie.benchmarks.simulation.ProtocolsCommand;
 import coterie.cli.Subcommand;
+import coterie.cli.ToolCommands;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -64,7 +65,7 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = {
-            "Measures throughput, latency and processor time of a cluster under load over HTTP.",
+            ToolCommands.BENCH_SUMMARY,
             "Latencies are of the requests that succeeded. A read may find siblings; a 404 is a failure unless"
                     + " --no-load is given; every other answer but 2xx is one. 'server µs' and 'client µs' are"
                     + " processor time per successful operation, of all nodes together and of the generator."

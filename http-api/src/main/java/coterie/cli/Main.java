@@ -99,11 +99,14 @@ public final class Main implements Runnable {
 
     /** All commands, those of other modules among them. */
     public static CommandLine commands() {
-        CommandLine commands = new CommandLine(new Main());
-        addNode("serve", new ServeCommand(), commands);
-        addNode("dev", new DevCommand(), commands);
-        List<Subcommand> clients =
+        return commands(subcommands());
+    }
+
+    private static List<Object> subcommands() {
+        List<Object> own =
                 List.of(
+                        new ServeCommand(),
+                        new DevCommand(),
                         new GetCommand(),
                         new PutCommand(),
                         new DeleteCommand(),
@@ -127,16 +130,20 @@ public final class Main implements Runnable {
                         new SetCommand(),
                         new CancelCommand(),
                         new AcceptLossCommand(),
-                        new RecoverCommand());
-        clients.forEach(commands::addSubcommand);
-        CommandLine config = new CommandLine(new ConfigCommand());
-        addNode("check", new ConfigCommand.Check(), config);
-        addNode("print", new ConfigCommand.Print(), config);
-        commands.addSubcommand(config);
-        commands.addSubcommand(new TokenCommand());
-        for (Subcommand subcommand : ServiceLoader.load(Subcommand.class)) {
-            commands.addSubcommand(subcommand);
+                        new RecoverCommand(),
+                        new ConfigCommand(),
+                        new TokenCommand());
+        List<Object> all = new ArrayList<>(own);
+        ServiceLoader.load(Subcommand.class).forEach(all::add);
+        return all;
+    }
+
+    private static CommandLine commands(List<Object> subcommands) {
+        CommandLine commands = new CommandLine(new Main());
+        for (Object subcommand : subcommands) {
+            commands.addSubcommand(commandLine(subcommand));
         }
+        ToolCommands.addMissing(commands);
         HelpText.complete(commands);
         // An argument @FILE is a value of put, not a file of arguments.
         commands.setExpandAtFiles(false);
@@ -147,16 +154,32 @@ public final class Main implements Runnable {
 
     /** Runs the command that the arguments name. */
     static int run(String... args) {
-        CommandLine commands = commands();
+        // picocli inspects each command by reflection, which is most of a short command's CPU time.
+        List<Object> all = subcommands();
+        List<Object> named =
+                all.stream().filter(one -> args.length > 0 && name(one).equals(args[0])).toList();
+        CommandLine commands = commands(named.isEmpty() ? all : named);
         int status = commands.execute(args);
         boolean isNode = args.length > 0 && NODES.contains(args[0]);
         return status == 0 && !isNode ? printed(commands) : status;
     }
 
-    private static void addNode(String name, Subcommand node, CommandLine commands) {
-        CommandLine line = new CommandLine(node);
-        NodeProcess.addSettings(line, !name.equals("dev"));
-        commands.addSubcommand(name, line);
+    private static String name(Object command) {
+        return Objects.requireNonNull(command.getClass().getAnnotation(Command.class)).name();
+    }
+
+    private static CommandLine commandLine(Object command) {
+        CommandLine line = new CommandLine(command);
+        switch (command) {
+            case DevCommand _ -> NodeProcess.addSettings(line, false);
+            case ServeCommand _, ConfigCommand.Check _, ConfigCommand.Print _ ->
+                    NodeProcess.addSettings(line, true);
+            case ConfigCommand _ ->
+                    line.addSubcommand("check", commandLine(new ConfigCommand.Check()))
+                            .addSubcommand("print", commandLine(new ConfigCommand.Print()));
+            default -> {}
+        }
+        return line;
     }
 
     /** Whether all that was printed has arrived, also where no command looked. */

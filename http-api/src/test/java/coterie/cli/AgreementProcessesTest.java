@@ -7,12 +7,14 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What nodes in processes of their own agree on. */
 @Timeout(180)
+@Tag("ci")
 class AgreementProcessesTest {
 
     private static final String PATH = "/v1/buckets/carts";

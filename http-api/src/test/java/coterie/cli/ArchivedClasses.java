@@ -1,16 +1,22 @@
 package coterie.cli;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.spi.ToolProvider;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The classes of this build with an archive of those that a node loads (AppCDS), as the launcher
@@ -18,14 +24,28 @@ import java.util.spi.ToolProvider;
  */
 final class ArchivedClasses {
 
-    private static final Path FOLDER =
-            Path.of("target", "archived-classes", System.getProperty("coterie.fork", "fork-1"))
-                    .toAbsolutePath();
+    private static final Path FOLDER = Path.of("target", "archived-classes").toAbsolutePath();
 
-    static final String CLASS_PATH = jars();
+    private static final List<Path> ENTRIES =
+            Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, 0))
+                    .map(Path::of)
+                    .toList();
 
-    /** A JVM with another class path or collector passes over it. */
-    static final Path ARCHIVE = archive();
+    static final String CLASS_PATH =
+            ENTRIES.stream()
+                    .map(entry -> jar(entry).toString())
+                    .collect(Collectors.joining(File.pathSeparator));
+
+    /** A JVM with another class path or collector ignores it. */
+    static final Path ARCHIVE = FOLDER.resolve("classes.jsa");
+
+    static {
+        try {
+            createIfOutdated();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
 
     private ArchivedClasses() {}
 
@@ -51,46 +71,60 @@ final class ArchivedClasses {
                 CLASS_PATH);
     }
 
-    /** Folders are packed, since the JVM archives only what comes from jars. */
-    private static String jars() {
-        List<String> jars = new ArrayList<>();
-        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, 0)) {
-            jars.add(Files.isDirectory(Path.of(entry)) ? pack(entry, jars.size()) : entry);
+    /** Directories are packed, because the JVM archives only classes that come from jars. */
+    private static Path jar(Path entry) {
+        return Files.isDirectory(entry) ? FOLDER.resolve(ENTRIES.indexOf(entry) + ".jar") : entry;
+    }
+
+    /** All JVMs that run tests share one archive: the first creates it, and the others wait. */
+    private static void createIfOutdated() throws IOException {
+        Path stamp = Files.createDirectories(FOLDER).resolve("stamp");
+        try (FileChannel lockFile = FileChannel.open(FOLDER.resolve("lock"), CREATE, WRITE);
+                FileLock _ = lockFile.lock()) {
+            String current = CLASS_PATH + "\n" + Runtime.version() + "\n" + lastModifiedMillis();
+            if (!Files.exists(stamp) || !Files.readString(stamp).equals(current)) {
+                Files.deleteIfExists(stamp);
+                ENTRIES.stream().filter(Files::isDirectory).forEach(ArchivedClasses::pack);
+                train();
+                Files.writeString(stamp, current);
+            }
         }
-        return String.join(File.pathSeparator, jars);
     }
 
-    private static String pack(String classes, int place) {
-        String jar = FOLDER.resolve(place + ".jar").toString();
+    private static long lastModifiedMillis() throws IOException {
+        long last = 0;
+        for (Path entry : ENTRIES.stream().filter(Files::exists).toList()) {
+            try (Stream<Path> files = Files.walk(entry)) {
+                last =
+                        files.mapToLong(file -> file.toFile().lastModified())
+                                .reduce(last, Math::max);
+            }
+        }
+        return last;
+    }
+
+    private static void pack(Path classes) {
+        String[] arguments = {"-c0f", jar(classes).toString(), "-C", classes.toString(), "."};
         int status =
-                ToolProvider.findFirst("jar")
-                        .orElseThrow()
-                        .run(System.out, System.err, "-c0f", jar, "-C", classes, ".");
+                ToolProvider.findFirst("jar").orElseThrow().run(System.out, System.err, arguments);
         assertThat(status).as("packing %s", classes).isZero();
-        return jar;
     }
 
-    private static Path archive() {
-        Path archive = FOLDER.resolve("classes.jsa");
+    private static void train() throws IOException {
         Path log = FOLDER.resolve("training.log");
-        List<String> command = new ArrayList<>(java("-XX:ArchiveClassesAtExit=" + archive));
+        List<String> command = new ArrayList<>(java("-XX:ArchiveClassesAtExit=" + ARCHIVE));
         String port = NodeUnderTest.freePorts(3).getFirst().toString();
         command.addAll(List.of("coterie.cli.Main", "dev", "--http-port", port));
-        try {
-            Files.deleteIfExists(archive);
-            Path typed = Files.writeString(FOLDER.resolve("typed.txt"), "status\nquit\n");
-            Process training =
-                    new ProcessBuilder(command)
-                            .redirectInput(typed.toFile())
-                            .redirectErrorStream(true)
-                            .redirectOutput(log.toFile())
-                            .start();
-            training.onExit().completeOnTimeout(training, 2, TimeUnit.MINUTES).join();
-            training.destroyForcibly();
-            assertThat(archive).as(Files.readString(log)).exists();
-            return archive;
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        Files.deleteIfExists(ARCHIVE);
+        Path typed = Files.writeString(FOLDER.resolve("typed.txt"), "status\nquit\n");
+        Process training =
+                new ProcessBuilder(command)
+                        .redirectInput(typed.toFile())
+                        .redirectErrorStream(true)
+                        .redirectOutput(log.toFile())
+                        .start();
+        training.onExit().completeOnTimeout(training, 2, TimeUnit.MINUTES).join();
+        training.destroyForcibly();
+        assertThat(ARCHIVE).as(Files.readString(log)).exists();
     }
 }

@@ -12,12 +12,14 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An import that ends before all is stored, against a node that is none. */
 @Timeout(60)
+@Tag("ci")
 class BrokenImportTest {
 
     private static final InetSocketAddress ANY_PORT =

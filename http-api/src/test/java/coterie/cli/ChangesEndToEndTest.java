@@ -11,12 +11,14 @@ import coterie.server.ProcessShare;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The commands that change the ring, on five nodes over real sockets, up to their end. */
 @Timeout(300)
+@Tag("ci")
 class ChangesEndToEndTest {
 
     private static final int KEYS = 50;

@@ -106,6 +106,8 @@ class ConfigCommandTest {
         }
         Ended old = run("check", node);
         assertThat(old.status()).isZero();
-        assertThat(old.err()).contains("warning", "next release", "--secret-file");
+        assertThat(old.err())
+                .contains("warning", "version 0.1.0", "--secret-file")
+                .doesNotContain("next release");
     }
 }

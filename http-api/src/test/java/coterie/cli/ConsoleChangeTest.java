@@ -7,12 +7,14 @@ import coterie.config.SettingSources;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** An operator adds a standby and replaces a dead node with nothing but the console. */
+@Tag("ci")
 class ConsoleChangeTest {
 
     @ParameterizedTest

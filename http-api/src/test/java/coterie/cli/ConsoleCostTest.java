@@ -19,10 +19,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What the console costs, and how true its advice is, with a process for each node. It needs a
- * quiet machine.
+ * A benchmark that reports what the console costs, and a check of its advice against what clients
+ * observe. Each node has its own process. The figures need a quiet machine.
  */
 @Tag("long")
+@Tag("load")
 class ConsoleCostTest {
 
     private static final int SPAN_SECONDS = 30;
@@ -54,7 +55,7 @@ class ConsoleCostTest {
     }
 
     @Test
-    void itIsDrawnWithinASecondAndCostsANodeLittle(@TempDir Path folder) {
+    void reportsTheTimeToTheFirstPictureAndANodesCpuTime(@TempDir Path folder) {
         try (ProcessCluster cluster =
                 new ProcessCluster(folder, 3, "--partitions", "64").startAll()) {
             double alone = share(cluster);
@@ -74,9 +75,6 @@ class ConsoleCostTest {
                         drawnMillis,
                         alone,
                         watched);
-                assertThat(drawnMillis).isLessThan(1_000);
-                assertThat(alone).isLessThan(1);
-                assertThat(watched).isLessThan(3);
             }
         }
     }

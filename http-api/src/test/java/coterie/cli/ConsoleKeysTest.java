@@ -6,10 +6,12 @@ import coterie.client.Codec;
 import java.io.IOException;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.openqa.selenium.Keys;
 
 /** The console shows and writes what clients have stored, whatever that is. */
+@Tag("ci")
 class ConsoleKeysTest extends ConsoleFixture {
 
     private static final String HOSTILE =

@@ -9,11 +9,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.Keys;
 
 /** The console's views, in a real browser on a real cluster. */
+@Tag("ci")
 class ConsoleTest extends ConsoleFixture {
 
     private JsonNode whereIs(String bucket, String key) {

@@ -29,9 +29,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A node with a heap of 256 MiB among 10,000 connections that are idle, or hostile. It needs {@code
- * ulimit -n} above that.
+ * ulimit -n} above that. Another client's requests must all succeed; their latency is reported.
  */
 @Tag("long")
+@Tag("load")
 class CrowdTest {
 
     private static final int CROWD = 10_000;
@@ -42,7 +43,7 @@ class CrowdTest {
     @TempDir private Path folder;
 
     @Test
-    void anotherClientIsServedAsBeforeAndMemoryComesBack() throws Exception {
+    void anotherClientIsServedAndMemoryComesBack() throws Exception {
         Map<String, Kind> kinds = new LinkedHashMap<>();
         kinds.put("idle", sends(LIVE));
         kinds.put("slow heads", sends(HEAD + "a:b\r\n".repeat(3_000)));
@@ -119,7 +120,6 @@ class CrowdTest {
                 long among = medianMicros(client);
                 NodeUnderTest.Footprint held = node.footprint();
                 System.out.println(kind.getKey() + ": " + among + " us, " + held);
-                assertThat(among).as(kind.getKey()).isLessThan(3 * usual);
                 assertThat(held.liveHeapMiB()).as(kind.getKey()).isLessThan(mostHeapMiB);
             } finally {
                 for (Socket one : crowd) {

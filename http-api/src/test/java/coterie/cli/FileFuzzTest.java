@@ -19,10 +19,12 @@ import java.util.List;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Whatever an operator's file holds is taken, or refused in words. */
+@Tag("fuzzing")
 class FileFuzzTest {
 
     private static void fuzzImport(@Nullable String keyField, String... sound) {

@@ -16,10 +16,12 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes whose folders are copied, and whose machines get other addresses. */
+@Tag("ci")
 class IdentityProcessesTest {
 
     @TempDir private Path folder;

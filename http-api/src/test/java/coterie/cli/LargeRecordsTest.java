@@ -12,10 +12,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Small requests whose records together are several times a node's heap. */
+@Tag("ci")
 class LargeRecordsTest {
 
     private static final String PATH = "/v1/kv/b/k";

@@ -10,11 +10,14 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The script {@code ./coterie}, on machines of all kinds. */
 @Timeout(120)
+@Tag("ci")
 class LauncherTest {
 
     private static final Path SCRIPT =
@@ -51,7 +55,7 @@ class LauncherTest {
                 "COTERIE_CLASSPATH",
                 System.getProperty("java.class.path"),
                 "COTERIE_JAVA_OPTS",
-                javaOptions);
+                "-XX:TieredStopAtLevel=1 " + javaOptions);
     }
 
     /** With them JDK 25 compiles copies of arrays that lack their first four bytes. */
@@ -201,12 +205,12 @@ class LauncherTest {
         Path root = Files.createDirectories(folder.resolve("my projects/coterie"));
         Files.copy(SCRIPT, root.resolve("coterie"));
         Files.writeString(root.resolve("pom.xml"), "<project/>");
-        Path launcher = root.resolve("benchmarks/target/launcher");
+        Path launcher = root.resolve("target/launcher");
         for (String jars : List.of("node", "tools")) {
             Files.writeString(
                     Files.createDirectories(launcher.resolve(jars)).resolve(jars + ".jar"), "");
+            Files.writeString(launcher.resolve(jars).resolve("built"), "");
         }
-        Files.writeString(launcher.resolve("built"), "");
         return root;
     }
 
@@ -223,11 +227,11 @@ class LauncherTest {
     @Test
     void aFolderWithBlanksInItsNameIsAsGoodAsAnyOther() throws Exception {
         Path root = builtProject();
-        Path launcher = root.resolve("benchmarks/target/launcher");
+        Path launcher = root.resolve("target/launcher");
         Ended ended = javaTold(root, "serve --id 'a  node'");
         assertThat(ended.err()).isEmpty();
         assertThat(ended.out().lines())
-                .contains("-XX:SharedArchiveFile=" + launcher.resolve("node.jsa"))
+                .contains("-XX:SharedArchiveFile=" + launcher.resolve("node/node.jsa"))
                 .endsWith(
                         "-Done=1",
                         "-Dtwo=2",
@@ -244,6 +248,81 @@ class LauncherTest {
         Path root = builtProject();
         assertThat(javaTold(root, "dev").out()).doesNotContain("tools.jar");
         assertThat(javaTold(root, "simulate --seeds 1").out()).contains("node.jar:", "tools.jar\n");
-        assertThat(javaTold(root, "--help").out()).contains("tools.jar\n");
+        assertThat(javaTold(root, "get b k").out()).doesNotContain("tools.jar");
+    }
+
+    @Test
+    void theHelpListsTheToolsWithoutThemAndRunningOneSaysWhatIsMissing() {
+        assertThat(Ended.of("--help").printed()).contains("  bench ", "  simulate ", "  protocol ");
+
+        Ended bench = Ended.of("bench", "peers", "--tiny");
+
+        assertThat(bench.status()).isEqualTo(2);
+        assertThat(bench.err()).contains("'bench'", "source checkout");
+    }
+
+    /**
+     * Runs the launcher in a project whose Maven is this script; it notes the modules asked for.
+     */
+    private Ended launchWithMaven(String script, String arguments) throws Exception {
+        Path root = Files.createDirectories(folder.resolve("a project"));
+        if (!Files.exists(root.resolve("coterie"))) {
+            Files.copy(SCRIPT, root.resolve("coterie"));
+        }
+        Path maven = Files.createDirectories(folder.resolve("bin")).resolve("mvn");
+        Files.writeString(maven, "#!/bin/sh\necho \"$5\" >>../builds\n" + script);
+        Files.setPosixFilePermissions(maven, PosixFilePermissions.fromString("rwxr-xr-x"));
+        Map<String, String> environment =
+                Map.of(
+                        "JAVA_HOME",
+                        jdkThatPrints().toString(),
+                        "PATH",
+                        folder.resolve("bin") + ":" + System.getenv("PATH"));
+        return shell(root.resolve("coterie"), environment, "exec \"$0\" " + arguments);
+    }
+
+    @Test
+    void onlyWhatACommandNeedsIsBuiltAndOnlyAfterItsSourcesHaveChanged() throws Exception {
+        String maven =
+                """
+                echo '[INFO] ---< io.coterie:coterie-ring >---'
+                echo '[INFO] Compiling 31 source files with javac to target/classes'
+                mkdir -p benchmarks/target/launcher-build
+                : >benchmarks/target/launcher-build/tools.jar
+                """;
+        Path builds = folder.resolve("builds");
+
+        assertThat(launchWithMaven(maven, "dev").err()).contains("compiling ring (31 files)\n");
+        assertThat(launchWithMaven(maven, "--help").err()).isEmpty();
+        assertThat(builds).hasContent("packaging");
+
+        assertThat(launchWithMaven(maven, "simulate").printed()).contains("tools.jar\n");
+        assertThat(builds).hasContent("packaging\nbenchmarks");
+
+        change("ring/src/test");
+        assertThat(launchWithMaven(maven, "dev").err()).isEmpty();
+        launchWithMaven(maven, "bench").printed();
+        assertThat(builds).hasContent("packaging\nbenchmarks\nbenchmarks");
+
+        change("storage/src/main");
+        launchWithMaven(maven, "get b k").printed();
+        assertThat(builds).hasContent("packaging\nbenchmarks\nbenchmarks\npackaging");
+    }
+
+    private void change(String sources) throws IOException {
+        Path directory = Files.createDirectories(folder.resolve("a project").resolve(sources));
+        Files.setLastModifiedTime(directory, FileTime.from(Instant.parse("2100-01-01T00:00:00Z")));
+    }
+
+    @Test
+    void aFailedBuildShowsItsErrorsRunsNothingAndIsTriedAgain() throws Exception {
+        String maven = "echo '[ERROR] Ring.java: a mistake'; exit 1";
+        for (int attempt = 0; attempt < 2; attempt++) {
+            Ended ended = launchWithMaven(maven, "dev");
+
+            assertThat(ended.status()).isEqualTo(2);
+            assertThat(ended.err()).contains("Ring.java: a mistake", "the build failed");
+            assertThat(ended.out()).isEmpty();
+        }
     }
 }

@@ -40,8 +40,11 @@ final class NodeUnderTest implements AutoCloseable {
     private final Process process;
     private final Path errors;
     private final BufferedReader out;
+    private final String arguments;
+    private boolean isLogCopied;
 
-    private NodeUnderTest(Process process, Path errors) {
+    private NodeUnderTest(Process process, Path errors, String arguments) {
+        this.arguments = arguments;
         this.process = process;
         this.errors = errors;
         this.out = process.inputReader(StandardCharsets.UTF_8);
@@ -64,7 +67,7 @@ final class NodeUnderTest implements AutoCloseable {
                             .redirectError(errors.toFile())
                             .redirectInput(new File("/dev/null"))
                             .start();
-            return new NodeUnderTest(process, errors);
+            return new NodeUnderTest(process, errors, String.join(" ", arguments));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -158,12 +161,21 @@ final class NodeUnderTest implements AutoCloseable {
     int exitStatus() {
         try {
             if (process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+                copyLog();
                 return process.exitValue();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
         throw new IllegalStateException("the process did not end; on standard error: " + errors());
+    }
+
+    /** Adds the log to the test's own, which is printed if the test fails. */
+    private void copyLog() {
+        if (!isLogCopied && Files.exists(errors)) {
+            isLogCopied = true;
+            System.err.println("--- coterie " + arguments + "\n" + errors());
+        }
     }
 
     @Override

@@ -7,19 +7,24 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One of five nodes stands still: its connections stay open, and nobody is told for seconds. */
+/**
+ * One of five nodes is paused, and its connections stay open. A write that was forwarded to it
+ * would fail however long its timeout is, so the test counts successful writes. {@code
+ * SilentNodeTest} checks their latency in virtual time.
+ */
 @Timeout(600)
+@Tag("ci")
 class PausedNodeTest {
 
     private static final int NODES = 5;
     private static final int WRITES = 100;
 
-    /** Less than it takes until the connections to a silent node are given up. */
-    private static final String TIMEOUT_MILLIS = "4500";
+    private static final String TIMEOUT_MILLIS = "60000";
 
     @TempDir private Path folder;
 

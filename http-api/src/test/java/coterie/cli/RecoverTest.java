@@ -14,12 +14,14 @@ import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Five nodes over real sockets, of which three die for good. */
 @Timeout(180)
+@Tag("ci")
 class RecoverTest {
 
     private static final String BUCKET = "/v1/buckets/carts";

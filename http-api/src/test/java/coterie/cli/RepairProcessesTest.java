@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What a user may do to a cluster of real processes, and find all replicas equal afterwards. */
 @Timeout(600)
+@Tag("ci")
 class RepairProcessesTest {
 
     private static final int CLIENTS = 16;
@@ -105,6 +106,7 @@ class RepairProcessesTest {
 
     @Test
     @Tag("long")
+    @Tag("processes")
     void aReplicaThatWasDownDuringManyWritesHasThemAllOnceItsHintsAreDelivered() {
         missAndCatchUp(20_000);
     }
@@ -176,6 +178,7 @@ class RepairProcessesTest {
 
     @Test
     @Tag("long")
+    @Tag("processes")
     void aReplicaThatLostItsFolderHasEverythingAgainAmongManyKeys() {
         wipeAndCompare(100_000);
     }

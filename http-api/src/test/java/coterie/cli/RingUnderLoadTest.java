@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * W = 2 and R = 2 of the first three replicas all the while.
  */
 @Timeout(1_200)
+@Tag("ci")
 class RingUnderLoadTest {
 
     @TempDir private Path folder;
@@ -87,6 +88,7 @@ class RingUnderLoadTest {
     /** The whole: from 3 nodes to 5 and back to 4, and one that was killed is replaced. */
     @Test
     @Tag("long")
+    @Tag("processes")
     void nothingIsLostOrStaleThroughAllChanges(TestReporter reporter) throws InterruptedException {
         try (ProcessCluster cluster = cluster(6);
                 HistoryUnderLoad load = new HistoryUnderLoad(cluster, 2_000, 4)) {

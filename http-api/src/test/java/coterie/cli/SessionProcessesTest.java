@@ -8,6 +8,7 @@ import coterie.replication.request.SessionHistory;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * missed.
  */
 @Timeout(300)
+@Tag("ci")
 class SessionProcessesTest {
 
     private static final int NODES = 5;

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * leaks would add up.
  */
 @Tag("long")
+@Tag("soak")
 class SoakTest {
 
     private static final int NODES = 4;

@@ -14,12 +14,14 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a start says, and what one that fails leaves behind. */
 @Timeout(120)
+@Tag("ci")
 class StartTest {
 
     private static final String CHOSEN = "http://127\\.0\\.0\\.1:[1-9][0-9]{3,4}";

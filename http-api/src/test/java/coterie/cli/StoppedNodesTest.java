@@ -27,12 +27,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Whoever embeds clusters starts and ends many of them in one process. */
 @Timeout(60)
+@Tag("ci")
 final class StoppedNodesTest {
 
     private static final Key KEY = Key.of("b", new byte[] {'k'});

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * and are cut off.
  */
 @Timeout(600)
+@Tag("ci")
 class StrongProcessesTest {
 
     private static final int NODES = 3;
@@ -84,6 +85,7 @@ class StrongProcessesTest {
 
     @Test
     @Tag("long")
+    @Tag("processes")
     void historiesAreLinearizableThroughManyOfThem() throws Exception {
         try (ProcessCluster cluster = new ProcessCluster(folder, NODES).startAll()) {
             trouble(cluster, 9);
@@ -136,6 +138,7 @@ class StrongProcessesTest {
     /** The manual's way out where two of three machines are gone for good. */
     @Test
     @Tag("long")
+    @Tag("processes")
     void theLastReplicaServesAgainOnceTheLossIsAccepted() {
         try (ProcessCluster cluster =
                 new ProcessCluster(folder, NODES, "--ring.lease", "2s").startAll()) {

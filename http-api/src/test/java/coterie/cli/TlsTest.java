@@ -34,10 +34,12 @@ import java.util.function.DoublePredicate;
 import java.util.function.Function;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A cluster with TLS on both ports, as its operator and its clients meet it. */
+@Tag("ci")
 class TlsTest {
 
     private static final String HELD_BYTES = "coterie_http_held_bytes";

@@ -7,12 +7,14 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Founders in zones of their own, each in a process of its own. */
 @Timeout(180)
+@Tag("ci")
 class ZonesProcessesTest {
 
     private static final int NODES = 3;

@@ -4,9 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.ring.property.Fuzz;
 import java.io.UncheckedIOException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** It stands in this module, since the client's own is built for Java 17 and the fuzzer is not. */
+@Tag("fuzzing")
 class DocumentsFuzzTest {
     @Test
     void aNodesAnswerIsReadOrRefused() {

@@ -10,9 +10,11 @@ import java.util.HexFormat;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What counts as held of TLS and HTTP/2 does not depend on how the bytes are cut into reads. */
+@Tag("fuzzing")
 class FramesFuzzTest {
 
     private static long held(Function<LongConsumer, HeldFrames> kind, byte[] bytes, int piece) {

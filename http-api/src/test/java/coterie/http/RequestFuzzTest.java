@@ -15,9 +15,11 @@ import coterie.storage.version.Dot;
 import io.vertx.core.MultiMap;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Whatever a client sends is taken, or refused with a problem: nothing makes a {@code 500}. */
+@Tag("fuzzing")
 class RequestFuzzTest {
 
     private static final Key KEY = Key.of("b", new byte[] {'k'});

@@ -12,8 +12,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("fuzzing")
 class AgreementFileFuzzTest {
     @Test
     void itIsReadOrRefused() {

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * The image's and the manifests' settings, and what the pod's scripts ask of stand-ins for curl and
  * coterie.
  */
+@Tag("ci")
 class KubernetesTest {
 
     @TempDir private Path folder;

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Each way to install Coterie ends in a node that stores a value. */
+@Tag("ci")
 class PackagesTest {
 
     @TempDir private Path folder;
@@ -136,6 +137,7 @@ class PackagesTest {
 
     @Test
     @Tag("long")
+    @Tag("processes")
     void aCloneBuildsItselfAndRuns() throws Exception {
         Shell shell = new Shell(folder).with("LAUNCHER", folder.resolve("a clone/coterie"));
         shell.with("URL", Shell.ROOT.toUri()).run("git clone -q \"$URL\" 'a clone'");

@@ -3,6 +3,7 @@ package coterie.benchmarks.simulation;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import coterie.benchmarks.charts.SequenceChart;
 import coterie.cli.Subcommand;
+import coterie.cli.ToolCommands;
 import coterie.config.FileProblem;
 import coterie.consensus.simulation.Script;
 import coterie.replication.transaction.CommitPlay;
@@ -30,7 +31,7 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = {
-            "Runs one scenario of a protocol in the simulator, and prints it as a sequence chart.",
+            ToolCommands.PROTOCOL_SUMMARY,
             "Heartbeats, and what a node says to itself, are left out."
         },
         footer = "coterie protocol raft --scenario failed-leader")

@@ -1,12 +1,14 @@
 package coterie.benchmarks.simulation;
 
 import coterie.cli.Subcommand;
+import coterie.cli.ToolCommands;
 import coterie.consensus.simulation.LogProtocol;
 import coterie.replication.simulation.Fault;
 import coterie.replication.simulation.Scenario;
 import coterie.replication.simulation.Simulation;
 import coterie.replication.simulation.Violation;
 import coterie.replication.transaction.CommitPlay;
+import coterie.ring.property.Seeds;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
@@ -26,8 +28,7 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = {
-            "Runs whole clusters in one thread and in virtual time, one for each seed, through"
-                    + " crashes, cuts and failing disks, and checks every answer against the truth.",
+            ToolCommands.SIMULATE_SUMMARY,
             "The same seed and options always make the same run.",
             "A rule that is broken is printed with its seed, and the exit status is 1."
         },
@@ -42,7 +43,7 @@ public final class SimulateCommand implements Subcommand {
     @Option(
             names = "--seeds",
             paramLabel = "A..B",
-            converter = Seeds.Converter.class,
+            converter = SeedsConverter.class,
             description =
                     "The seeds to run, both ends among them; or one seed. Needed without --protocol.")
     private @Nullable Seeds seeds;

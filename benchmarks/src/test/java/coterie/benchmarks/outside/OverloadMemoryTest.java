@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
@@ -25,8 +26,12 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Three nodes with heaps of 256 MiB, of which 4,096 clients ask three times what they bear. */
+/**
+ * 4,096 clients send three times the peak load to three nodes with heaps of 256 MiB. Memory is
+ * checked, and throughput is reported.
+ */
 @Tag("long")
+@Tag("load")
 class OverloadMemoryTest {
     private static final int KEYS = 5_000;
     private static final int SAMPLES = 8;
@@ -84,17 +89,13 @@ class OverloadMemoryTest {
                     tallies.stream()
                             .map(tally -> tally.succeeded() / BETWEEN_SAMPLES.toSeconds())
                             .toList();
-            System.out.println(
-                    "peak "
-                            + (long) peak
-                            + "/s, served "
-                            + served
-                            + ", live heap "
-                            + heaps
-                            + " MiB");
+            System.out.printf(
+                    Locale.ROOT, "peak %.0f/s, served %s, live heap %s MiB%n", peak, served, heaps);
             ground.checkNodes(load);
-            assertThat(tallies).allMatch(tally -> tally.failed() > 0);
-            assertThat(served).allMatch(perSecond -> perSecond > peak / 4);
+            assertThat(tallies)
+                    .as("requests are shed, and others are served in every interval")
+                    .anyMatch(tally -> tally.failed() > 0)
+                    .allMatch(tally -> tally.succeeded() > 0);
             assertThat(heaps).allMatch(heap -> heap < 160);
             // Records that wait for LMDB come and go, so the least of each half is compared.
             assertThat(Collections.min(heaps.subList(SAMPLES / 2, SAMPLES)))

@@ -8,8 +8,10 @@ import coterie.replication.api.Quorum;
 import coterie.replication.api.ReadOutcome;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("ci")
 class ClientTest {
     private static final Need TWO = new Need(3, 2);
     private static final Need ALL = new Need(3, 3);

@@ -8,9 +8,11 @@ import java.io.StringWriter;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.openjdk.jmh.runner.RunnerException;
 
+@Tag("ci")
 class PriceListTest {
     private final StringWriter out = new StringWriter();
 

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
 /** What an exchange costs grows with what differs, and not with what there is. */
+@Tag("ci")
 class ExchangeCostTest {
 
     private static final int FEW_KEYS = 2_000;

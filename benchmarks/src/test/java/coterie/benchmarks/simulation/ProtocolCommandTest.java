@@ -20,6 +20,7 @@ import java.util.Objects;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import javax.xml.parsers.DocumentBuilderFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -157,6 +158,7 @@ class ProtocolCommandTest {
     }
 
     @Test
+    @Tag("ci")
     void theManualHasTheTablesThatTheCommandWrites() throws IOException {
         Path copy = Files.writeString(folder.resolve("page.md"), "no marks");
         assertThat(run(2, "bench", "protocols", "--into=" + copy)).contains("lacks the lines");

@@ -3,6 +3,7 @@ package coterie.consensus.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.consensus.member.LogEvent;
+import coterie.ring.property.Seeds;
 import java.util.EnumSet;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
@@ -11,7 +12,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class SimulationTest {
 
-    private static final int SEEDS = 1_500;
+    private static final Seeds SEEDS = new Seeds(1, 100);
+    private static final Seeds CI_SEEDS = SEEDS.followingUpTo(1_500);
     private static final int LONG_SEEDS = 20_000;
 
     /** What no correct node does: {@code PaxosNodeTest} does it. */
@@ -42,8 +44,9 @@ class SimulationTest {
     @ParameterizedTest
     @EnumSource
     @Tag("long")
+    @Tag("consensus")
     void everyRuleHoldsOverManySeeds(LogProtocol protocol) {
-        for (long seed = 1; seed <= LONG_SEEDS; seed++) {
+        for (long seed : Seeds.ofLongRun(LONG_SEEDS)) {
             boolean isLost = protocol == LogProtocol.PAXOS && TWO_DISKS_LOST.contains(seed);
             assertThat(Simulation.run(Scenario.of(protocol, seed, Fault.NONE)).broken())
                     .as("seed %d", seed)
@@ -61,23 +64,36 @@ class SimulationTest {
     @ParameterizedTest
     @EnumSource
     void everyRuleHoldsAndEverySeedCanBeReplayed(LogProtocol protocol) {
-        Set<LogEvent> unseen = EnumSet.complementOf(EnumSet.copyOf(SEEN_ELSEWHERE));
+        runTwice(protocol, SEEDS);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    @Tag("ci")
+    void everyRuleHoldsAndEveryEventOccursInTheRemainingSeeds(LogProtocol protocol) {
+        Set<LogEvent> expected = EnumSet.complementOf(EnumSet.copyOf(SEEN_ELSEWHERE));
         if (protocol != LogProtocol.PAXOS) {
-            unseen.removeAll(OF_PAXOS);
+            expected.removeAll(OF_PAXOS);
         }
+
+        assertThat(runTwice(protocol, CI_SEEDS)).containsAll(expected);
+    }
+
+    /** Returns the events that occurred. */
+    private static Set<LogEvent> runTwice(LogProtocol protocol, Seeds seeds) {
+        Set<LogEvent> seen = EnumSet.noneOf(LogEvent.class);
         long slots = 0;
-        for (long seed = 1; seed <= SEEDS; seed++) {
+        for (long seed : seeds) {
             Scenario scenario = Scenario.of(protocol, seed, Fault.NONE);
             Simulation.Result result = Simulation.run(scenario);
             Simulation.Result again = Simulation.run(scenario);
 
             assertThat(result.violations()).as("seed %d: %s", seed, scenario).isEmpty();
             assertThat(again.hash()).as("seed %d", seed).isEqualTo(result.hash());
-            unseen.removeAll(result.events());
+            seen.addAll(result.events());
             slots += result.slots();
         }
-
-        assertThat(unseen).isEmpty();
-        assertThat(slots).isGreaterThan(10L * SEEDS);
+        assertThat(slots).isGreaterThan(10 * seeds.count());
+        return seen;
     }
 }

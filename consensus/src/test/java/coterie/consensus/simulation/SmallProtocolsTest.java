@@ -87,6 +87,7 @@ class SmallProtocolsTest {
     @ParameterizedTest
     @EnumSource
     @Tag("long")
+    @Tag("consensus")
     void antiEntropyReachesAllSoonDespiteLoss(Epidemic.Way way) {
         assertThat(
                         seeds().mapToObj(seed ->

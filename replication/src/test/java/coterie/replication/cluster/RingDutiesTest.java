@@ -15,6 +15,7 @@ import coterie.ring.Undertaking;
 import coterie.ring.property.Property;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class RingDutiesTest {
@@ -300,6 +301,7 @@ class RingDutiesTest {
 
     /** Whatever happens, the rules hold that a {@link Rehearsal} checks, and changes end. */
     @Test
+    @Tag("ci")
     void changesEndAndQuorumsMeetThroughCrashesCutsAndPauses() {
         Property.forAll(
                 40,

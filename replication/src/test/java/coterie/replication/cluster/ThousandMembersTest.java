@@ -32,6 +32,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 
@@ -170,6 +171,7 @@ class ThousandMembersTest {
     }
 
     @Test
+    @Tag("ci")
     void aChangeIsAgreedOnAndSpreadWithAFewMessagesForEachMember(TestReporter reporter) {
         AgreedState founding = AgreedState.founding(ring());
         for (Member member : founding.membership().ring().members()) {

@@ -44,6 +44,7 @@ class SwarmTest {
 
     @ParameterizedTest(name = "{0} of the messages lost")
     @CsvSource({"0, 2.5, 80", "0.01, 3, 100", "0.1, 5, 5000"})
+    @Tag("ci")
     void showsASilentMemberToAThousandInTimeAndNobodyElse(
             double loss, double messagesEach, double bytesEach) {
         Swarm swarm = started(THOUSAND, loss, LIFEGUARD);
@@ -163,6 +164,7 @@ class SwarmTest {
      * health it accuses them all.
      */
     @Test
+    @Tag("ci")
     void oneStarvedObserverAccusesFewOthersAndBuriesNone() {
         int with = accusedByAStarvedObserver(LIFEGUARD);
         int without = accusedByAStarvedObserver(WITHOUT_HEALTH);
@@ -199,6 +201,7 @@ class SwarmTest {
 
     /** What SWIM alone makes of a node that sees everything up to 8 s late. */
     @Test
+    @Tag("ci")
     void withoutLifeguardAStarvedObserverBuriesTheLiving() {
         Swarm swim = started(300, 0, new GossipSettings(SECOND, 0, 0));
         Swarm lifeguard = started(300, 0, LIFEGUARD);
@@ -265,6 +268,7 @@ class SwarmTest {
 
     @Test
     @Tag("long")
+    @Tag("consensus")
     void countsNoLiveMemberAsDeadInTenMinutesWithATenthOfTheMessagesLost() {
         Swarm swarm = started(THOUSAND, 0.1, LIFEGUARD);
         Cost cost = Cost.over(swarm, 600);

@@ -4,8 +4,10 @@ import coterie.ring.property.Fuzz;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.version.Content;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("fuzzing")
 class LockFuzzTest {
 
     @Test

@@ -29,9 +29,11 @@ import coterie.storage.codec.Output;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a peer may send, and what a node keeps of it in files. */
+@Tag("fuzzing")
 class PeerBytesFuzzTest {
 
     private static final NodeId N1 = new NodeId("n1");

@@ -5,9 +5,11 @@ import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What strong keys keep in cells is read, or refused. */
+@Tag("fuzzing")
 class CellsFuzzTest {
 
     private static final Ballot BALLOT = new Ballot(2, 300, 7);

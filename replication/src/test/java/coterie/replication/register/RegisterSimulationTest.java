@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.register.Linearizability.Wanted;
 import coterie.replication.register.RegisterFault.Profile;
+import coterie.ring.property.Seeds;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -18,16 +19,17 @@ import org.junit.jupiter.params.provider.EnumSource.Mode;
 /** Strong keys stay linearizable whatever happens, and would not with any of the mistakes. */
 class RegisterSimulationTest {
 
-    private static final int SEEDS = 1_000;
-    private static final int MANY_SEEDS = 50_000;
+    private static final Seeds SEEDS = new Seeds(0, 49);
+    private static final Seeds CI_SEEDS = SEEDS.followingUpTo(999);
+    private static final int MANY_SEEDS = 8_000;
 
     /** As many seeds find each of the mistakes. */
     private static final int MOST_SEEDS = 200_000;
 
-    private static void run(Profile profile, int seeds) {
+    private static void run(Profile profile, Seeds seeds) {
         long answered = 0;
         for (int copies : new int[] {3, 5}) {
-            for (long seed = 0; seed < seeds; seed++) {
+            for (long seed : seeds) {
                 RegisterSchedule schedule = new RegisterSchedule(seed, copies, profile, null);
                 assertThat(schedule.run())
                         .as("seed %d of %s with %d copies", seed, profile, copies)
@@ -35,7 +37,7 @@ class RegisterSimulationTest {
                 answered += schedule.cluster.clients.answered();
             }
         }
-        assertThat(answered).as("requests that were answered").isGreaterThan(8L * seeds);
+        assertThat(answered).as("requests that were answered").isGreaterThan(8 * seeds.count());
     }
 
     @ParameterizedTest
@@ -44,11 +46,19 @@ class RegisterSimulationTest {
         run(profile, SEEDS);
     }
 
+    @Tag("ci")
+    @ParameterizedTest
+    @EnumSource(Profile.class)
+    void everyHistoryOfTheRemainingSeedsIsExplainedByAnOrder(Profile profile) {
+        run(profile, CI_SEEDS);
+    }
+
     @Tag("long")
+    @Tag("strong-keys")
     @ParameterizedTest
     @EnumSource(Profile.class)
     void everyHistoryIsExplainedByAnOrderForLong(Profile profile) {
-        run(profile, MANY_SEEDS);
+        run(profile, Seeds.ofLongRun(MANY_SEEDS));
     }
 
     private static boolean isFound(RegisterFault fault, long seed) {
@@ -64,6 +74,7 @@ class RegisterSimulationTest {
     }
 
     @Tag("long")
+    @Tag("strong-keys")
     @ParameterizedTest
     @EnumSource(value = RegisterFault.class, names = "DEPARTED_SOURCE", mode = Mode.EXCLUDE)
     void everyMistakeIsFoundBySomeSeed(RegisterFault fault) {

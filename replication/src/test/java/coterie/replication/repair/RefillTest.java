@@ -114,7 +114,7 @@ class RefillTest {
         assertThat(stage.said(Stage.ONE, RepairRequest.FetchRecords.class)).isEmpty();
     }
 
-    /** A node of 5c7f553 gives pages only while the ring changes. */
+    /** A node of version 0.1.0 gives pages only while the ring changes. */
     @Test
     void aPeerThatGivesNoPagesIsAskedOnceAndThenForLists() {
         Stage stage = owing(PLENTY, _ -> true);

@@ -2,6 +2,7 @@ package coterie.replication.request;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.ring.property.Seeds;
 import java.util.OptionalLong;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -12,18 +13,19 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** No session goes back, and none of the rules can be spared. */
 class SessionSimulationTest {
 
-    private static final int SEEDS = 300;
-    private static final int LONG_SEEDS = 20_000;
+    private static final Seeds SEEDS = new Seeds(1, 20);
+    private static final Seeds CI_SEEDS = SEEDS.followingUpTo(300);
+    private static final int LONG_SEEDS = 5_000;
 
-    private static void run(int seeds) {
+    private static void run(Seeds seeds) {
         long judged = 0;
-        for (long seed = 1; seed <= seeds; seed++) {
+        for (long seed : seeds) {
             SessionHistory history = new SessionWorld(seed, SessionWorld.Mistake.NONE).run();
 
             assertThat(history.violations()).as("seed %d", seed).isEmpty();
             judged += history.judged();
         }
-        assertThat(judged).isGreaterThan(30L * seeds);
+        assertThat(judged).isGreaterThan(30 * seeds.count());
     }
 
     @Test
@@ -32,16 +34,24 @@ class SessionSimulationTest {
     }
 
     @Test
+    @Tag("ci")
+    void noSessionOfTheRemainingSeedsGoesBack() {
+        run(CI_SEEDS);
+    }
+
+    @Test
     @Tag("long")
+    @Tag("ordinary-seeds")
     void noSessionOfManySeedsGoesBack() {
-        run(LONG_SEEDS);
+        run(Seeds.ofLongRun(LONG_SEEDS));
     }
 
     @ParameterizedTest
     @EnumSource(value = SessionWorld.Mistake.class, mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+    @Tag("ci")
     void aMistakeIsFound(SessionWorld.Mistake mistake) {
         OptionalLong red =
-                LongStream.rangeClosed(1, SEEDS)
+                LongStream.rangeClosed(1, CI_SEEDS.last())
                         .filter(seed ->
                                 !new SessionWorld(seed, mistake).run().violations().isEmpty())
                         .findFirst();

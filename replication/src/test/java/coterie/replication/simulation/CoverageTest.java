@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.replication.shard.Event;
 import java.util.EnumSet;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Every branch that is worth an {@link Event} must have run, or the simulator is not as hard on the
  * node as it should be.
  */
+@Tag("ci")
 class CoverageTest {
 
     private static final int SEEDS = 300;

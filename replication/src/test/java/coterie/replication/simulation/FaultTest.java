@@ -7,6 +7,7 @@ import java.util.EnumSet;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -116,6 +117,7 @@ class FaultTest {
 
     @ParameterizedTest
     @MethodSource("pairs")
+    @Tag("ci")
     void isFoundByItsChecker(Pair pair) {
         for (long seed = 1; seed <= SEEDS; seed++) {
             Simulation.Result faulty = Simulation.run(pair.scenario(seed, pair.fault()));

@@ -7,6 +7,7 @@ import coterie.ring.Undertaking.Step;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * newcomer's answers count for no strict read before it was compared with all others, whatever it
  * claims to have copied.
  */
+@Tag("ci")
 class RingChangeFaultTest {
 
     /** One of so many seeds must show the mistake. */

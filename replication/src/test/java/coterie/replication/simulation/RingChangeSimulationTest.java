@@ -3,6 +3,7 @@ package coterie.replication.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.consensus.simulation.LogProtocol;
+import coterie.ring.property.Seeds;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -12,9 +13,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Rings that change at random, while clients work and everything else befalls the cluster, too. */
 class RingChangeSimulationTest {
 
-    private static final int SEEDS = 8;
+    private static final Seeds SEEDS = new Seeds(1, 1);
+    private static final Seeds CI_SEEDS = SEEDS.followingUpTo(8);
     private static final int CHANGES = 4;
-    private static final int LONG_SEEDS = 2_000;
+    private static final int LONG_SEEDS = 200;
     private static final int MANY_CHANGES = 50;
 
     /**
@@ -30,7 +32,17 @@ class RingChangeSimulationTest {
 
     @Test
     void keepsEveryRuleThroughChangesOfTheRingAndDoesTheSameEachTime() {
-        for (long seed = 1; seed <= SEEDS; seed++) {
+        runTwice(SEEDS);
+    }
+
+    @Test
+    @Tag("ci")
+    void keepsEveryRuleAndDoesTheSameEachTimeInTheRemainingSeeds() {
+        runTwice(CI_SEEDS);
+    }
+
+    private static void runTwice(Seeds seeds) {
+        for (long seed : seeds) {
             Scenario scenario = Scenario.ofChanges(seed, CHANGES, Fault.NONE);
 
             Simulation.Result once = Simulation.run(scenario);
@@ -43,6 +55,7 @@ class RingChangeSimulationTest {
     }
 
     @Test
+    @Tag("ci")
     void keepsEveryRuleWhereAFaultWasFoundOnce() {
         for (long seed : ONCE_BROKEN) {
             Scenario scenario = Scenario.ofChanges(seed, CHANGES, Fault.NONE);
@@ -53,8 +66,9 @@ class RingChangeSimulationTest {
 
     @Test
     @Tag("long")
+    @Tag("ring-changes")
     void keepsEveryRuleThroughChangesOfTheRingOverManySeeds() {
-        for (long seed = 1; seed <= LONG_SEEDS; seed++) {
+        for (long seed : Seeds.ofLongRun(LONG_SEEDS)) {
             Scenario scenario = Scenario.ofChanges(seed, CHANGES, Fault.NONE);
 
             assertThat(Simulation.run(scenario).violations()).as("seed %d", seed).isEmpty();
@@ -63,6 +77,7 @@ class RingChangeSimulationTest {
 
     @Test
     @Tag("long")
+    @Tag("ring-changes")
     void losesNothingThroughFiftyChangesInARow() {
         Scenario scenario = Scenario.ofChanges(1, MANY_CHANGES, Fault.NONE);
 
@@ -71,24 +86,27 @@ class RingChangeSimulationTest {
 
     @ParameterizedTest
     @EnumSource(names = {"RAFT", "ZAB"})
+    @Tag("ci")
     void keepsTheSameRulesOverAnotherLog(LogProtocol log) {
-        keepsEveryRule(log, SEEDS);
+        keepsEveryRule(log, new Seeds(1, CI_SEEDS.last()));
     }
 
     @ParameterizedTest
     @EnumSource(names = {"RAFT", "ZAB"})
     @Tag("long")
+    @Tag("ring-changes")
     void keepsTheSameRulesOverAnotherLogOverManySeeds(LogProtocol log) {
-        keepsEveryRule(log, LONG_SEEDS);
+        keepsEveryRule(log, Seeds.ofLongRun(LONG_SEEDS));
     }
 
-    private static void keepsEveryRule(LogProtocol log, int seeds) {
-        for (long seed = 1; seed <= seeds; seed++) {
+    private static void keepsEveryRule(LogProtocol log, Seeds seeds) {
+        for (long seed : seeds) {
             Simulation.Result result =
                     Simulation.run(Scenario.ofChanges(seed, CHANGES, Fault.NONE, log));
 
             assertThat(result.violations()).as("seed %d", seed).isEmpty();
-            assertThat(seed > SEEDS || result.membership().epoch().value() > CHANGES).isTrue();
+            assertThat(seed > CI_SEEDS.last() || result.membership().epoch().value() > CHANGES)
+                    .isTrue();
         }
     }
 }

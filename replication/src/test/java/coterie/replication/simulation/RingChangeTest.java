@@ -19,6 +19,7 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -89,12 +90,14 @@ class RingChangeTest {
         };
     }
 
+    @Tag("ci")
     @ParameterizedTest
     @MethodSource("changes")
     void aChangeIsMadeUnderLoad(String what) {
         play(director -> change(director, what), hasMade(what));
     }
 
+    @Tag("ci")
     @ParameterizedTest
     @MethodSource("changes")
     void anAcceptorRestartsAtEachStep(String what) {
@@ -110,6 +113,7 @@ class RingChangeTest {
                 hasMade(what));
     }
 
+    @Tag("ci")
     @ParameterizedTest
     @MethodSource("changes")
     void aMemberGetsAnotherDiskAtEachStep(String what) {
@@ -136,6 +140,7 @@ class RingChangeTest {
                 });
     }
 
+    @Tag("ci")
     @ParameterizedTest
     @MethodSource("changes")
     void aProposerThatWasPausedForAMinuteComesBackAndBelievesItLeads(String what) {
@@ -149,6 +154,7 @@ class RingChangeTest {
                 hasMade(what));
     }
 
+    @Tag("ci")
     @ParameterizedTest
     @MethodSource("changes")
     void aCoordinatorComesBackTwoEpochsBehind(String what) {
@@ -164,6 +170,7 @@ class RingChangeTest {
                 hasMade(what));
     }
 
+    @Tag("ci")
     @ParameterizedTest
     @EnumSource(Moment.class)
     void theJoiningNodeDiesAtEachStep(Moment moment) {
@@ -175,6 +182,7 @@ class RingChangeTest {
                 hasMembers("n1", "n2", "n3", "n4", "m1"));
     }
 
+    @Tag("ci")
     @ParameterizedTest
     @EnumSource(Moment.class)
     void aSourceDiesAtEachStep(Moment moment) {
@@ -220,6 +228,7 @@ class RingChangeTest {
         assertThat(returned).allMatch(Machine::isRetired);
     }
 
+    @Tag("ci")
     @ParameterizedTest
     @EnumSource(Moment.class)
     void theLeaderAndASourceAreCutOffTogether(Moment moment) {
@@ -236,6 +245,7 @@ class RingChangeTest {
                 hasMembers("n1", "n2", "n3", "n4", "m1"));
     }
 
+    @Tag("ci")
     @ParameterizedTest
     @MethodSource("changes")
     void clocksGainAndLoseWithinTheBoundWhileALeaseHolderIsCutOff(String what) {

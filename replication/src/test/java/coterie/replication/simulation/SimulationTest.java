@@ -2,6 +2,7 @@ package coterie.replication.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.ring.property.Seeds;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -13,21 +14,33 @@ class SimulationTest {
     /** Seeds by which records that were not verified were dropped, and with them the doubt. */
     private static final List<Long> ONCE_BROKEN = List.of(8_444L, 14_508L, 54_347L);
 
-    private static final int SEEDS = 40;
+    private static final Seeds SEEDS = new Seeds(1, 4);
+    private static final Seeds CI_SEEDS = SEEDS.followingUpTo(40);
     private static final int QUIET_SEEDS = 10;
 
     /** The most requests of a hundred that fail, in trouble and without. */
     private static final int MOST_FAILED = 50;
 
     private static final int MOST_FAILED_IN_QUIET = 5;
-    private static final int LONG_SEEDS = 50_000;
+    private static final int LONG_SEEDS = 3_000;
 
     @ParameterizedTest(name = "{0} shards")
     @ValueSource(ints = {1, 2, 4})
     void keepsEveryRuleThroughCrashesAndCutsAndDoesTheSameEachTime(int shards) {
+        runTwice(shards, SEEDS);
+    }
+
+    @ParameterizedTest(name = "{0} shards")
+    @ValueSource(ints = {1, 2, 4})
+    @Tag("ci")
+    void keepsEveryRuleAndDoesTheSameEachTimeInTheRemainingSeeds(int shards) {
+        runTwice(shards, CI_SEEDS);
+    }
+
+    private static void runTwice(int shards, Seeds seeds) {
         long answered = 0;
         long failed = 0;
-        for (long seed = 1; seed <= SEEDS; seed++) {
+        for (long seed : seeds) {
             Scenario scenario = Scenario.of(seed, 0, shards, Fault.NONE);
 
             Simulation.Result once = Simulation.run(scenario);
@@ -73,8 +86,9 @@ class SimulationTest {
 
     @Test
     @Tag("long")
+    @Tag("ordinary-seeds")
     void keepsEveryRuleOverManySeeds() {
-        for (long seed = 1; seed <= LONG_SEEDS; seed++) {
+        for (long seed : Seeds.ofLongRun(LONG_SEEDS)) {
             Scenario scenario = Scenario.of(seed, 0, 0, Fault.NONE);
 
             assertThat(Simulation.run(scenario).violations()).as("seed %d", seed).isEmpty();

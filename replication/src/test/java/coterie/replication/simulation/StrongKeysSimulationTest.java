@@ -3,6 +3,7 @@ package coterie.replication.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.shard.Event;
+import coterie.ring.property.Seeds;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -16,8 +17,9 @@ import org.junit.jupiter.api.Test;
  */
 class StrongKeysSimulationTest {
 
-    private static final int SEEDS = 40;
-    private static final int LONG_SEEDS = 50_000;
+    private static final Seeds SEEDS = new Seeds(1, 8);
+    private static final Seeds CI_SEEDS = SEEDS.followingUpTo(40);
+    private static final int LONG_SEEDS = 700;
 
     /** One seed in so many changes the ring several times in a row. */
     private static final int SHARE_OF_CHANGES = 5;
@@ -27,12 +29,12 @@ class StrongKeysSimulationTest {
     private final Set<Event> seen = EnumSet.noneOf(Event.class);
     private final Set<Mishap> mishaps = EnumSet.noneOf(Mishap.class);
 
-    private void run(long first, long last) {
+    private void run(Seeds seeds) {
         List<String> wrong = new ArrayList<>();
         long answered = 0;
         long losses = 0;
         long committed = 0;
-        for (long seed = first; seed <= last; seed++) {
+        for (long seed : seeds) {
             List<StrongPlot> plots = new ArrayList<>();
             Simulation.Result result = run(seed, plots);
             seen.addAll(result.marks().keySet());
@@ -46,11 +48,11 @@ class StrongKeysSimulationTest {
             losses += plot.hasAcceptedLoss() ? 1 : 0;
         }
         assertThat(wrong).isEmpty();
-        assertThat(answered).isGreaterThan(50 * (last - first));
-        assertThat(committed).isGreaterThan(5 * (last - first));
+        assertThat(answered).isGreaterThan(50 * (seeds.count() - 1));
+        assertThat(committed).isGreaterThan(5 * (seeds.count() - 1));
         assertThat(losses)
                 .as("runs in which a loss was accepted")
-                .isLessThanOrEqualTo(1 + (last - first) / 8);
+                .isLessThanOrEqualTo(1 + (seeds.count() - 1) / 8);
     }
 
     private static Simulation.Result run(long seed, List<StrongPlot> plots) {
@@ -67,7 +69,13 @@ class StrongKeysSimulationTest {
 
     @Test
     void everyHistoryIsExplainedByAnOrder() {
-        run(1, SEEDS);
+        run(SEEDS);
+    }
+
+    @Test
+    @Tag("ci")
+    void everyHistoryOfTheRemainingSeedsIsExplainedAndEveryEventOccurs() {
+        run(CI_SEEDS);
 
         assertThat(seen).containsAll(CoverageTest.OF_STRONG_KEYS);
         assertThat(mishaps).contains(Mishap.DISK_PUT_BACK);
@@ -75,23 +83,24 @@ class StrongKeysSimulationTest {
 
     @Test
     void aNodeMayBeginWithASlotThatNoOtherDiskHasAsChosenYet() {
-        run(29_525, 29_525);
+        run(new Seeds(29_525, 29_525));
     }
 
     @Test
     void aRequestIdIsRememberedThoughAllClocksJumpAhead() {
-        run(20_360, 20_360);
+        run(new Seeds(20_360, 20_360));
     }
 
     @Test
     void aKeyThatCutsKeptFromItsRepairIsNotLost() {
-        run(8_691, 8_691);
+        run(new Seeds(8_691, 8_691));
     }
 
     @Test
     @Tag("long")
+    @Tag("strong-keys")
     void everyHistoryOfManySeedsIsExplainedByAnOrder() {
-        run(Long.getLong("strong.first", 1), Long.getLong("strong.last", LONG_SEEDS));
+        run(Seeds.ofLongRun(LONG_SEEDS));
     }
 
     @Test

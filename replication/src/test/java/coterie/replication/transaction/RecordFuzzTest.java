@@ -5,8 +5,10 @@ import coterie.ring.Key;
 import coterie.ring.property.Fuzz;
 import coterie.storage.version.Content;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("fuzzing")
 class RecordFuzzTest {
 
     private static final Key KEY = Key.of("b", new byte[] {'k'});

@@ -15,9 +15,11 @@ import io.vertx.core.buffer.Buffer;
 import java.security.GeneralSecurityException;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What anybody may send to the peer port. */
+@Tag("fuzzing")
 class HandshakeFuzzTest {
 
     private static Handshake of(NodeId self) {

@@ -46,7 +46,7 @@ public final class Golden {
                     %s is not what the test made:
                     %s
                     If the new text is right, this writes it:
-                    mvn -o -pl %s -am test -Dtest=%s -Dsurefire.failIfNoSpecifiedTests=false -D%s=true
+                    mvn -o -pl %s -am test -Dtest=%s -D%s=true
                     """
                             .formatted(
                                     file,

@@ -21,12 +21,14 @@ import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.Objects;
 import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * What a disk may give back. Most checksums are made right again, so that the damage gets past
  * them.
  */
+@Tag("fuzzing")
 class StoredBytesFuzzTest {
 
     private static final Key KEY = Key.of("bucket", new byte[] {'k', 0});

@@ -2,6 +2,7 @@ package coterie.storage.lmdb;
 
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.io.Writer;
@@ -45,12 +46,21 @@ final class ChildProcess implements AutoCloseable {
                                 System.getProperty("java.class.path"),
                                 main.getName()));
         command.addAll(List.of(arguments));
-        ProcessBuilder builder =
-                new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT);
+        ProcessBuilder builder = new ProcessBuilder(command);
         builder.environment().putAll(environment);
         process = builder.start();
         input = process.outputWriter(StandardCharsets.UTF_8);
         reader = Thread.ofPlatform().daemon().name("child-output").start(this::collect);
+        Thread.ofPlatform().daemon().name("child-log").start(this::relayLog);
+    }
+
+    /** An inherited standard error would be printed for passing tests too. */
+    private void relayLog() {
+        try (InputStream log = process.getErrorStream()) {
+            log.transferTo(System.err);
+        } catch (IOException e) {
+            // Closing the process closes the stream.
+        }
     }
 
     private void collect() {

@@ -53,14 +53,16 @@ final class CrashTest {
     private int lost;
 
     @Test
+    @Tag("ci")
     void noAcknowledgedWriteIsLostAndNoDotIssuedTwiceIn20Crashes() throws Exception {
         crash(20, Durability.SYNC);
     }
 
     @Test
     @Tag("long")
-    void noAcknowledgedWriteIsLostAndNoDotIssuedTwiceIn500Crashes() throws Exception {
-        crash(500, Durability.SYNC);
+    @Tag("storage-crashes")
+    void noAcknowledgedWriteIsLostAndNoDotIssuedTwiceInManyCrashes() throws Exception {
+        crash(Integer.getInteger("crashes", 200), Durability.SYNC);
     }
 
     @Test

@@ -4,8 +4,10 @@ import coterie.ring.property.Fuzz;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("fuzzing")
 class FolderLabelFuzzTest {
     @Test
     void aLabelWithARightChecksumIsReadOrRefused() {

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The engine over a disk that waits or fails when the test says so: a library between LMDB and the
  * kernel.
  */
+@Tag("ci")
 final class SyncTest {
 
     @TempDir Path folder;

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.ring.property.Fuzz;
 import coterie.storage.codec.Output;
 import java.nio.ByteBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("fuzzing")
 class HeaderFuzzTest {
     @Test
     void aDamagedEntryNeverPassesForAnother() {

@@ -1,0 +1,55 @@
+package coterie.ring.output;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.PrintStream;
+import org.junit.jupiter.api.extension.AfterAllCallback;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.opentest4j.TestAbortedException;
+
+/**
+ * Buffers standard error, where all logs go, and prints it only when a test fails. JUnit finds this
+ * extension through the service loader; {@code -Dtests.quiet=false} turns it off.
+ */
+public final class LogsOnFailure implements BeforeAllCallback, AfterEachCallback, AfterAllCallback {
+
+    private static final int LIMIT_BYTES = 256 * 1024;
+    private static final RecentOutput RECENT = new RecentOutput(LIMIT_BYTES);
+
+    /** One stream for the life of the JVM, because loggers keep the stream that they first saw. */
+    public static final PrintStream LOGS = new PrintStream(RECENT, true, UTF_8);
+
+    @Override
+    public void beforeAll(ExtensionContext context) {
+        System.setErr(LOGS);
+    }
+
+    @Override
+    public void afterEach(ExtensionContext context) {
+        printIfFailed(context);
+    }
+
+    @Override
+    public void afterAll(ExtensionContext context) {
+        printIfFailed(context);
+    }
+
+    private static void printIfFailed(ExtensionContext context) {
+        String logs = RECENT.take();
+        boolean hasFailed =
+                context.getExecutionException()
+                        .filter(thrown -> !(thrown instanceof TestAbortedException))
+                        .isPresent();
+        if (hasFailed && !logs.isEmpty()) {
+            System.out.println(
+                    "Logs of "
+                            + context.getRequiredTestClass().getSimpleName()
+                            + ", "
+                            + context.getDisplayName()
+                            + ":\n"
+                            + logs);
+        }
+    }
+}
