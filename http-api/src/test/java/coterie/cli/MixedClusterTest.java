@@ -2,7 +2,6 @@ package coterie.cli;
 
 import static coterie.cli.ProcessCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.client.Coterie;
@@ -17,20 +16,16 @@ import java.nio.file.Path;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Nodes of the first release and of today in one cluster, as while it is upgraded. */
+/** Nodes of a released version and of this build in one cluster, as during a rolling upgrade. */
+@Tag("long")
+@Tag("upgrades")
 class MixedClusterTest {
-
-    private static final String FIRST_RELEASE = "5c7f553";
-    private static final Path ROOT =
-            Path.of(Objects.requireNonNull(System.getProperty("coterie.root")));
-    private static final long BUILD_MINUTES = 15;
 
     private final HttpClient http = HttpClient.newHttpClient();
     private final SortedMap<String, String> written = new TreeMap<>();
@@ -38,21 +33,15 @@ class MixedClusterTest {
     @TempDir private Path folder;
 
     @Test
-    @Tag("long")
-    void serveTogetherAndAreReplacedOneByOneAndOneIsTakenBack() throws Exception {
-        String released = buildFirstRelease();
+    void version010IsUpgradedNodeByNodeAndCanBeRolledBackUntilTheUpgradeIsFinal() throws Exception {
+        String released = ReleasedBuild.classPath("0.1.0", "benchmarks/target/launcher/lib");
         try (ProcessCluster cluster =
                 new ProcessCluster(folder, 3, 4, "--anti-entropy.interval=30s")) {
             cluster.runs(0, released);
             cluster.runs(1, released);
             cluster.tells(2, "--upgrade.hold");
             cluster.startAll();
-            try (Load load =
-                    new Load(
-                            new Canary(
-                                    Coterie.of(cluster.url(0), cluster.url(1), cluster.url(2)),
-                                    "canary",
-                                    false))) {
+            try (Load load = load(cluster, false)) {
                 writeThroughAll(cluster, "together", 0, 1, 2);
                 assertNothingNewIsOn(cluster);
                 assertAllIsReadFromAll(cluster, 0, 1, 2);
@@ -84,6 +73,49 @@ class MixedClusterTest {
         }
     }
 
+    /** The load includes strong keys, which 0.2.0 has. */
+    @Test
+    void version020IsUpgradedNodeByNodeAndCanBeRolledBack() throws Exception {
+        String released = ReleasedBuild.classPath("0.2.0", "benchmarks/target/launcher/node");
+        try (ProcessCluster cluster =
+                new ProcessCluster(folder, 3, 4, "--anti-entropy.interval=30s")) {
+            for (int node = 0; node < 3; node++) {
+                cluster.runs(node, released);
+            }
+            cluster.startAll();
+            await(
+                    "there are strong keys",
+                    () -> cluster.client(0).get("/v1/strong/b/k").status() == 404);
+            try (Load load = load(cluster, true)) {
+                writeThroughAll(cluster, "released", 0, 1, 2);
+                assertThat(cluster.join(3, 0).line()).startsWith("ready ");
+                await("n4 is active", () -> activeMembers(cluster, 2) == 4);
+                assertThat(version(cluster, 0)).isNotEqualTo(version(cluster, 3));
+                writeThroughAll(cluster, "joined", 0, 1, 2, 3);
+
+                restart(cluster, load, 0, null);
+                restart(cluster, load, 1, null);
+                restart(cluster, load, 1, released);
+                assertAllIsReadFromAll(cluster, 0, 1, 2, 3);
+
+                restart(cluster, load, 2, null);
+                restart(cluster, load, 1, null);
+                assertThat(version(cluster, 1)).isEqualTo(version(cluster, 3));
+                assertAllIsReadFromAll(cluster, 0, 1, 2, 3);
+                System.out.println(load.assertGood());
+            }
+        }
+    }
+
+    private static Load load(ProcessCluster cluster, boolean withStrongKeys) {
+        Coterie client = Coterie.of(cluster.url(0), cluster.url(1), cluster.url(2));
+        return new Load(new Canary(client, "canary", withStrongKeys));
+    }
+
+    private static String version(ProcessCluster cluster, int node) {
+        return cluster.document(node, "/v1/node").required("version").asText();
+    }
+
     private void restart(ProcessCluster cluster, Load load, int node, @Nullable String classPath) {
         NodeUnderTest before = Objects.requireNonNull(cluster.process(node));
         before.terminate();
@@ -100,29 +132,6 @@ class MixedClusterTest {
                 .contains("not-ready", "every member");
         assertThat(Ended.of("token", "create", "a", "--role=admin", "--url", cluster.url(2)).err())
                 .contains("not-ready", "every member");
-    }
-
-    /** From the project's history; the launcher of then builds itself. */
-    private String buildFirstRelease() throws IOException, InterruptedException {
-        Path clone = folder.resolve("released");
-        assumeTrue(
-                run(ROOT, "git", "cat-file", "-e", FIRST_RELEASE + "^{commit}"),
-                "this clone has no history");
-        assertThat(run(ROOT, "git", "clone", "-q", "--shared", ".", clone.toString())).isTrue();
-        assertThat(run(clone, "git", "checkout", "-q", FIRST_RELEASE)).isTrue();
-        assertThat(run(clone, "./coterie", "--version")).isTrue();
-        return clone.resolve("benchmarks/target/launcher/lib") + "/*";
-    }
-
-    private static boolean run(Path where, String... command)
-            throws IOException, InterruptedException {
-        Process process =
-                new ProcessBuilder(command)
-                        .directory(where.toFile())
-                        .redirectErrorStream(true)
-                        .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                        .start();
-        return process.waitFor(BUILD_MINUTES, TimeUnit.MINUTES) && process.exitValue() == 0;
     }
 
     private static int activeMembers(ProcessCluster cluster, int node) {

@@ -6,36 +6,53 @@ import com.fasterxml.jackson.databind.JsonNode;
 import coterie.config.Settings;
 import coterie.server.LocalCluster;
 import coterie.server.ProcessShare;
+import coterie.server.StartException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * The data folders of three nodes as the first release left them: imported records, siblings, a
- * large value, a tombstone, buckets' properties, and hints for a node that was killed.
- */
-class ReleasedFoldersTest {
+/** Everything that a released version stored opens whole. */
+class ReleasedVersionsTest {
 
     private static final List<String> BUCKETS = List.of("cities", "notes", "hinted", "lww");
 
     @TempDir private Path folder;
 
+    private final Queue<Throwable> crashes = new ConcurrentLinkedQueue<>();
+    private final List<LocalCluster> clusters = new ArrayList<>();
+
+    @AfterEach
+    void stopClusters() throws InterruptedException {
+        for (LocalCluster cluster : clusters) {
+            cluster.stop();
+        }
+        assertThat(crashes).isEmpty();
+    }
+
+    /**
+     * Three nodes with imported records, siblings, a large value, a tombstone, bucket properties,
+     * and hints for a node that was killed.
+     */
     @Test
-    void theFoldersOfTheFirstReleaseOpenWhole() throws Exception {
-        unpack("/released/5c7f553.zip");
+    void dataDirectoriesOfVersion010OpenWhole() throws Exception {
+        unpack("0.1.0");
         SortedMap<String, SortedSet<String>> expected = new TreeMap<>();
         for (String line : Files.readAllLines(folder.resolve("expected.jsonl"))) {
             JsonNode record = KeyPages.parse(line.getBytes(StandardCharsets.UTF_8));
@@ -43,36 +60,75 @@ class ReleasedFoldersTest {
             record.path("siblings").forEach(sibling -> siblings.add(told(sibling, "value")));
             expected.put(name(record), siblings);
         }
+        List<String> urls = start("data");
+        for (String url : List.of(urls.getFirst(), urls.getLast())) {
+            ProcessCluster.await(url + " has all", () -> held(url).equals(expected));
+        }
+        JsonNode bucket = new ApiClient(urls.get(1)).document("/v1/buckets/lww");
+        assertThat(bucket.path("n").asInt()).isEqualTo(2);
+        assertThat(bucket.path("conflict").asText()).isEqualTo("last-write-wins");
+        ApiClient first = new ApiClient(urls.getFirst());
+        ProcessCluster.await(
+                "they take strong keys",
+                () ->
+                        first.request("PUT", "/v1/strong/b/k", Map.of(), new byte[1]).status()
+                                == 204);
+    }
+
+    /** As {@code kill -9} left them; also with strong keys, a transaction, a lock and tokens. */
+    @Test
+    void dataDirectoriesOfVersion020OpenWhole() throws Exception {
+        unpack("0.2.0");
+
+        ExpectedContents expected = new ExpectedContents(folder, start("data"));
+
+        expected.assertAllValues();
+        expected.assertVersionsTokensAndLocks();
+    }
+
+    @Test
+    void backupsOfVersion020AreRestoredWhole() throws Exception {
+        unpack("0.2.0");
+        List<String> nodes = List.of("n1", "n2", "n3");
+        for (String node : nodes) {
+            List<String> command = new ArrayList<>(List.of("restore", "--whole-cluster"));
+            command.addAll(List.of("--id", node, "--data", folder + "/restored/" + node));
+            nodes.forEach(backup -> command.add(folder + "/" + backup + ".zip"));
+            Ended.of(command.toArray(String[]::new)).printed();
+        }
+
+        ExpectedContents expected = new ExpectedContents(folder, start("restored"));
+
+        expected.assertValuesAtBackup();
+        expected.assertVersionsTokensAndLocks();
+    }
+
+    @Test
+    void anExportOfVersion020IsImportedWhole() throws Exception {
+        unpack("0.2.0");
+        List<String> urls = start("imported");
+
+        Ended.of("import-all", folder + "/dump", "--url", urls.getFirst()).printed();
+
+        new ExpectedContents(folder, urls).assertValuesAtBackup();
+    }
+
+    /** Starts three nodes on the directory, and returns their URLs. */
+    private List<String> start(String directory) throws StartException, InterruptedException {
         LocalCluster cluster =
                 new LocalCluster(
                         3,
                         NodeUnderTest.freePorts(3).getFirst(),
-                        folder.resolve("data"),
+                        folder.resolve(directory),
                         Settings.defaults(),
-                        new ProcessShare(1, "test", broken -> {}));
+                        new ProcessShare(1, "test", crashes::add));
+        clusters.add(cluster);
         cluster.start();
-        try {
-            for (String url : List.of(cluster.urls().getFirst(), cluster.urls().getLast())) {
-                ProcessCluster.await(url + " has all", () -> held(url).equals(expected));
-            }
-            JsonNode bucket =
-                    KeyPages.parse(
-                            new ApiClient(cluster.urls().get(1)).get("/v1/buckets/lww").body());
-            assertThat(bucket.path("n").asInt()).isEqualTo(2);
-            assertThat(bucket.path("conflict").asText()).isEqualTo("last-write-wins");
-            ApiClient first = new ApiClient(cluster.urls().getFirst());
-            ProcessCluster.await(
-                    "they take strong keys",
-                    () ->
-                            first.request("PUT", "/v1/strong/b/k", Map.of(), new byte[1]).status()
-                                    == 204);
-        } finally {
-            cluster.stop();
-        }
+        return cluster.urls();
     }
 
-    private void unpack(String resource) throws IOException {
-        try (InputStream packed = ReleasedFoldersTest.class.getResourceAsStream(resource);
+    private void unpack(String version) throws IOException {
+        try (InputStream packed = getClass().getResourceAsStream("/released/" + version + ".zip");
                 ZipInputStream files = new ZipInputStream(Objects.requireNonNull(packed))) {
             for (ZipEntry entry = files.getNextEntry();
                     entry != null;
