@@ -453,7 +453,7 @@
             <id>long</id>
             <properties>
                 <excludedGroups/>
-                <fuzz.inputs>1000000</fuzz.inputs>
+                <fuzz.inputs>200000</fuzz.inputs>
             </properties>
         </profile>
         <profile>

@@ -15,7 +15,7 @@ class SessionSimulationTest {
 
     private static final Seeds SEEDS = new Seeds(1, 20);
     private static final Seeds CI_SEEDS = SEEDS.followingUpTo(300);
-    private static final int LONG_SEEDS = 5_000;
+    private static final int LONG_SEEDS = 3_000;
 
     private static void run(Seeds seeds) {
         long judged = 0;

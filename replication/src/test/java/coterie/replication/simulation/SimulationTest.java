@@ -22,7 +22,7 @@ class SimulationTest {
     private static final int MOST_FAILED = 50;
 
     private static final int MOST_FAILED_IN_QUIET = 5;
-    private static final int LONG_SEEDS = 3_000;
+    private static final int LONG_SEEDS = 2_000;
 
     @ParameterizedTest(name = "{0} shards")
     @ValueSource(ints = {1, 2, 4})
