@@ -56,7 +56,8 @@ public final class Coterie {
 
         public Builder token(String token) {
             if (!token.strip().matches("[!-~]+")) {
-                throw new IllegalArgumentException("a token is one word of ASCII characters");
+                throw new IllegalArgumentException(
+                        "an access token must be one word of ASCII characters");
             }
             headers = Map.of("Authorization", "Bearer " + token.strip());
             return this;

@@ -34,7 +34,7 @@ public final class CoterieException extends RuntimeException {
                         ? (causedBy(cause, UnresolvedAddressException.class)
                                 ? "unknown host"
                                 : "Connection refused")
-                        : "no answer in time";
+                        : "no response in time";
         return new CoterieException(
                 0,
                 "unreachable",

@@ -58,7 +58,7 @@ final class Documents {
         } catch (IllegalArgumentException | UnsupportedOperationException e) {
             throw new UncheckedIOException(
                     new IOException(
-                            "a value's charset cannot be written here: " + e.getMessage(), e));
+                            "the charset of a value is not supported: " + e.getMessage(), e));
         }
         return entries;
     }

@@ -49,7 +49,8 @@ final class Nodes {
     Nodes(List<String> urls, HttpClient http, Duration patience, int attempts) {
         if (urls.isEmpty()
                 || !urls.stream().allMatch(url -> url.matches("https?://[^/?#\\s]+[^?#\\s]*"))) {
-            throw new IllegalArgumentException(urls + " are not one or more of http://HOST:PORT");
+            throw new IllegalArgumentException(
+                    urls + " must be one or more URLs of the form http://HOST:PORT");
         }
         this.urls = urls.stream().map(url -> url.replaceFirst("/$", "")).toList();
         this.http = http;

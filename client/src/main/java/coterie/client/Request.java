@@ -49,7 +49,7 @@ public record Request(String method, String target, Map<String, String> headers,
     /** A name or key as a part of a target. */
     static String escape(String text) {
         if (!UTF_8.newEncoder().canEncode(text)) {
-            throw new IllegalArgumentException("'" + text + "' has half a character");
+            throw new IllegalArgumentException("'" + text + "' has an unpaired surrogate");
         }
         return URLEncoder.encode(text, UTF_8).replace("+", "%20").replace(".", "%2E");
     }

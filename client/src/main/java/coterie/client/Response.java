@@ -65,7 +65,7 @@ public final class Response {
         } catch (IOException e) {
             throw CoterieException.unreachable(
                     answer.uri().getScheme() + "://" + answer.uri().getRawAuthority(),
-                    new IOException("the answer is cut short", e),
+                    new IOException("the response is truncated", e),
                     !isToRead);
         }
     }
@@ -149,7 +149,7 @@ public final class Response {
         return new CoterieException(
                 status(),
                 code,
-                document.path("detail").asText("the answer is no problem document of Coterie"),
+                document.path("detail").asText("the response is not a Coterie problem document"),
                 isOpen,
                 null);
     }

@@ -129,7 +129,7 @@ class RetriesTest {
         script.addAll(List.of("stalls", "stalls"));
         Coterie client = Coterie.builder(url).attempts(1).patience(Duration.ofMillis(500)).build();
         assertThatThrownBy(client.send(Request.of("GET", "/"))::join)
-                .hasMessageContaining("no answer in time");
+                .hasMessageContaining("no response in time");
         assertThatThrownBy(() -> client.open(Request.of("GET", "/")).join().body())
                 .hasMessageContaining("unreachable");
     }

@@ -145,7 +145,7 @@ final class NodeRoles {
             } else {
                 refused.accept(
                         new Failure.NotReady(
-                                "strong keys begin once every member has been seen to run a version that has them"));
+                                "strong keys are available once every member runs a version that supports them"));
             }
         });
     }

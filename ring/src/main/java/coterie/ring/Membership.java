@@ -142,10 +142,10 @@ public record Membership(
     public Verdict cancel() {
         Undertaking change = undertaking;
         if (change == null) {
-            return new Rejected(Reason.CONFLICT, "no change of the ring is under way");
+            return new Rejected(Reason.CONFLICT, "no ring change is in progress");
         }
         if (change.isCancelled()) {
-            return new Rejected(Reason.CONFLICT, "the change under way is being undone already");
+            return new Rejected(Reason.CONFLICT, "the ring change is already being cancelled");
         }
         return new Accepted(
                 switch (change.step()) {
@@ -177,7 +177,7 @@ public record Membership(
     private Undertaking required() {
         Undertaking change = undertaking;
         if (change == null) {
-            throw new IllegalStateException("no change is under way at epoch " + epoch);
+            throw new IllegalStateException("no ring change is in progress at epoch " + epoch);
         }
         return change;
     }

@@ -83,7 +83,7 @@ public final class Ring {
         Member former =
                 member(replaced)
                         .orElseThrow(
-                                () -> new IllegalArgumentException(replaced + " is no member"));
+                                () -> new IllegalArgumentException(replaced + " is not a member"));
         List<Member> after = new ArrayList<>(members);
         after.removeIf(member -> member.equals(former) || member.id().equals(by.id()));
         after.add(new Member(by.id(), by.zone(), former.weight()));

@@ -7,10 +7,10 @@ import org.jspecify.annotations.Nullable;
 /** Which wishes to change the members are granted. */
 final class RingChangeRules {
 
-    private static final String FORCE = "ask with force to go on";
+    private static final String FORCE = "use force to proceed";
 
     /** A change of weight knows no force. */
-    private static final String LEAVE = "let it leave with force if that is meant";
+    private static final String LEAVE = "use leave with force to proceed";
 
     private final Membership membership;
     private final int largestN;
@@ -25,9 +25,9 @@ final class RingChangeRules {
         Undertaking underWay = membership.undertaking();
         if (underWay != null) {
             return conflict(
-                    "a change of the ring is under way ("
+                    "a ring change is in progress ("
                             + words(underWay.change())
-                            + "); wait for its end or cancel it");
+                            + "); wait for it to finish, or cancel it");
         }
         RingChangeRules rules = new RingChangeRules(membership, largestN);
         return switch (change) {
@@ -41,10 +41,10 @@ final class RingChangeRules {
 
     private @Nullable Rejected isNew(NodeId id) {
         if (membership.ring().member(id).isPresent()) {
-            return conflict(id + " is a member already; ids are given once");
+            return conflict(id + " is already a member; choose another id");
         }
         if (membership.former().contains(id)) {
-            return conflict(id + " was a member before; ids are never given again");
+            return conflict(id + " was a member before; ids cannot be reused");
         }
         return null;
     }
@@ -59,7 +59,7 @@ final class RingChangeRules {
         }
         int left = membership.ring().claimingMembers() - 1;
         if (left == 0) {
-            return conflict(id + " is the last member that holds partitions, and cannot go");
+            return conflict(id + " is the last member with partitions and cannot be removed");
         }
         if (left < largestN && !force) {
             return conflict(
@@ -67,9 +67,9 @@ final class RingChangeRules {
                             + id
                             + " there are "
                             + left
-                            + " members, fewer than the n of "
+                            + " members, fewer than a bucket's n of "
                             + largestN
-                            + " that a bucket has; "
+                            + "; "
                             + wayOut);
         }
         return null;
@@ -81,14 +81,14 @@ final class RingChangeRules {
             return unknown(replace.replaced());
         }
         if (by.equals(replace.replaced())) {
-            return new Rejected(Reason.INVALID, by + " cannot take its own place");
+            return new Rejected(Reason.INVALID, by + " cannot replace itself");
         }
         Member standby = membership.ring().member(by).orElse(null);
         if (standby == null) {
             return isNew(by);
         }
         return standby.claims()
-                ? conflict(by + " holds partitions of its own; only a standby can take a place")
+                ? conflict(by + " already has partitions; only a standby can replace a member")
                 : null;
     }
 
@@ -109,7 +109,7 @@ final class RingChangeRules {
             case RingChange.Leave leave -> leave.subject() + " leaves";
             case RingChange.Remove remove -> remove.subject() + " is removed";
             case RingChange.Replace replace ->
-                    replace.subject() + " takes the place of " + replace.replaced();
+                    replace.subject() + " replaces " + replace.replaced();
             case RingChange.Reshape reshape -> reshape.subject() + " gets another weight or zone";
         };
     }
@@ -119,6 +119,6 @@ final class RingChangeRules {
     }
 
     private static Rejected unknown(NodeId id) {
-        return new Rejected(Reason.UNKNOWN_MEMBER, id + " is no member");
+        return new Rejected(Reason.UNKNOWN_MEMBER, id + " is not a member");
     }
 }

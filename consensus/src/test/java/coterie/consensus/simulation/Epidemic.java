@@ -127,14 +127,14 @@ public final class Epidemic {
         String how =
                 switch (way) {
                     case PUSH ->
-                            "A caller tells what it knows: quick at first, and slow to find the last nodes.";
-                    case PULL -> "A caller asks: slow at first, and quick once most nodes know.";
-                    case PUSH_PULL -> "A caller tells and asks: quick at both ends.";
+                            "Nodes push updates: fast at first, and slow to reach the last nodes.";
+                    case PULL -> "Nodes pull updates: slow at first, and fast once most have them.";
+                    case PUSH_PULL -> "Nodes push and pull updates: fast in both phases.";
                 };
         String until =
                 kind == Kind.RUMOUR
-                        ? "A node stops after two peers that knew already, so some may never hear."
-                        : "Every node calls in every round, for ever, so all hear in the end.";
+                        ? "A node stops after two peers that had the update, so some may miss it."
+                        : "Every node contacts a peer in every round, so all get the update.";
         return stage.play(
                 how + "\n" + until,
                 names,

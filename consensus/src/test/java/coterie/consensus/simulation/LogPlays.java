@@ -19,18 +19,18 @@ record LogPlays(LogProtocol protocol) {
                 switch (protocol) {
                     case PAXOS ->
                             """
-                            n1 leads: it has asked for promises once, and each entry takes one question. n2 has
-                            it propose x. Two of three have it on disk, and it is chosen.
+                            n1 is the leader and has collected promises once, so each entry takes one round trip.
+                            It proposes x for n2. x is chosen when two of three nodes have stored it.
                             """;
                     case RAFT ->
                             """
-                            n1 leads, and appends x for n2. Two of three have it on disk, and it is committed. The
-                            followers learn that from the next AppendEntries. An item is named term:index.
+                            The leader n1 appends x for n2. x is committed when two of three nodes have stored it.
+                            The next AppendEntries informs the followers. Entries are named term:index.
                             """;
                     case ZAB ->
                             """
-                            n1 leads, and proposes x for n2. Two of three have it on disk, and n1 sends the
-                            commit. A transaction is named epoch:counter.
+                            The leader n1 proposes x for n2. When two of three nodes have stored it, n1 sends the
+                            commit. Transactions are named epoch:counter.
                             """;
                 });
     }
@@ -49,18 +49,18 @@ record LogPlays(LogProtocol protocol) {
                 switch (protocol) {
                     case PAXOS ->
                             """
-                            n3 is down. n1 and n2 are a majority without it. When it is back the leader's next
-                            heartbeat shows it that it has missed something.
+                            n3 is down, but n1 and n2 are a majority. When n3 returns, the leader's next heartbeat
+                            shows that it has missed an entry.
                             """;
                     case RAFT ->
                             """
-                            n3 is down, and the others commit without it. When it is back it lacks the item that
-                            the next heartbeat names, so the leader goes back.
+                            The others commit while n3 is down. When n3 returns, it lacks the entry that the next
+                            heartbeat names, so the leader backtracks.
                             """;
                     case ZAB ->
                             """
-                            n3 is down, and the others commit without it. When it is back the next ping shows it a
-                            gap, and it is synchronised again.
+                            The others commit while n3 is down. When n3 returns, the next ping reveals a gap, and
+                            n3 is synchronised again.
                             """;
                 });
     }
@@ -78,19 +78,18 @@ record LogPlays(LogProtocol protocol) {
                 switch (protocol) {
                     case PAXOS ->
                             """
-                            n1 has asked the others to accept x and is gone before it hears from them. The one
-                            that follows it finds x accepted. It cannot know whether n1 had it chosen, so it
-                            proposes x and nothing else.
+                            n1 asks the others to accept x, and crashes before they respond. The next leader finds
+                            x accepted. It cannot know whether x was chosen, so it must propose x.
                             """;
                     case RAFT ->
                             """
-                            n1 has sent x and dies. A follower times out, wins a pre-vote and then a vote. The
-                            no-op of its own term commits x with it.
+                            n1 sends x and crashes. A follower times out, and wins a pre-vote and then a vote.
+                            Committing the no-op of its own term also commits x.
                             """;
                     case ZAB ->
                             """
-                            n1 has proposed x and dies. Discovery gives a follower a new epoch, and
-                            synchronisation commits its whole history, x included.
+                            n1 proposes x and crashes. Discovery gives a follower a new epoch, and synchronisation
+                            commits its whole history, including x.
                             """;
                 });
     }
@@ -109,18 +108,18 @@ record LogPlays(LogProtocol protocol) {
                 switch (protocol) {
                     case PAXOS ->
                             """
-                            n1 is gone, and n2 and n3 both try to lead before they hear of each other. The higher
-                            ballot is in the way of the lower one. Whoever has lost waits, and so one wins.
+                            n1 has crashed, and n2 and n3 both try to lead. The higher ballot preempts the lower
+                            one. The loser backs off, so the other wins.
                             """;
                     case RAFT ->
                             """
-                            n1 is gone. Where n2 and n3 time out together, each votes for itself and the term has
-                            no leader. Random time-outs part them in the next one.
+                            n1 has crashed. If n2 and n3 time out together, each votes for itself, and the term
+                            has no leader. Random timeouts separate them in the next term.
                             """;
                     case ZAB ->
                             """
-                            n1 is gone. Where n2 and n3 time out together, each promises the epoch to itself and
-                            it has no leader. Random time-outs part them in the next one.
+                            n1 has crashed. If n2 and n3 time out together, each promises the epoch to itself, and
+                            the epoch has no leader. Random timeouts separate them in the next epoch.
                             """;
                 });
     }
@@ -137,13 +136,13 @@ record LogPlays(LogProtocol protocol) {
                 switch (protocol) {
                     case PAXOS ->
                             """
-                            n4 takes the place of n3. The old voters choose that. From the next slot on the new
-                            ones vote, of whom n1 needs promises before it proposes x there.
+                            n4 replaces n3, which the old voters decide. The new voters take over from the next
+                            slot, so n1 needs their promises before it proposes x.
                             """;
                     case RAFT, ZAB ->
                             """
-                            n4 takes the place of n3, one server at a time: it is sent the history, then it is
-                            added, and then n3 is removed.
+                            n4 replaces n3, one server at a time: n4 receives the log and is added, and then n3 is
+                            removed.
                             """;
                 });
     }
@@ -164,13 +163,13 @@ record LogPlays(LogProtocol protocol) {
                 switch (protocol) {
                     case PAXOS ->
                             """
-                            While n3 was down so much was chosen that the others have truncated the log. It gets
-                            a snapshot, and the entries since.
+                            The others truncated the log while n3 was down. n3 receives a snapshot and the later
+                            entries.
                             """;
                     case RAFT, ZAB ->
                             """
-                            While n3 was down so much was committed that the leader has dropped the items which n3
-                            lacks. It gets a snapshot.
+                            While n3 was down, the leader truncated the entries that n3 lacks. n3 receives a
+                            snapshot.
                             """;
                 });
     }
@@ -188,14 +187,14 @@ record LogPlays(LogProtocol protocol) {
                 switch (protocol) {
                     case PAXOS ->
                             """
-                            n3 comes back without its disk, and with it without its promises. It learns the log,
-                            and is asked to confirm what its old acceptor promised: it says that it may not. The
-                            log admits its new acceptor, which is asked for a promise as any other voter.
+                            n3 returns without its disk, and so without its promises. It learns the log, but
+                            declines to vote as its old acceptor. The log admits its new acceptor, which then
+                            promises like any other voter.
                             """;
                     case RAFT, ZAB ->
                             """
-                            n3 comes back without its disk, and so is another server. It is sent the history; the
-                            old one is removed, and the new one added.
+                            n3 returns without its disk, and so counts as a new server. It receives the log. The
+                            old server is removed, and the new one is added.
                             """;
                 });
     }
@@ -210,12 +209,12 @@ record LogPlays(LogProtocol protocol) {
         return cluster.play(
                 protocol == LogProtocol.PAXOS
                         ? """
-                        n3 is cut off, and promises itself a higher ballot. Once it is back, that unseats a
-                        leader which was doing well.
+                        n3 is isolated, and promises a higher ballot to itself. When it returns, that ballot
+                        deposes a healthy leader.
                         """
                         : """
-                        n3 is cut off and tries to lead. It asks before it changes anything, so it unseats
-                        nobody once it is back.
+                        n3 is isolated and tries to lead. Its pre-vote fails and changes nothing, so it does
+                        not depose the leader when it returns.
                         """);
     }
 
@@ -247,9 +246,9 @@ record LogPlays(LogProtocol protocol) {
         cluster.pass(100);
         return cluster.play(
                 """
-                n1 appends x in term 1 and dies. The next leader appends its no-op and dies. n1 leads
-                again and brings x to a majority, but does not commit it, and rightly: the other one
-                comes back with the later term, wins, and overwrites x.
+                n1 appends x in term 1 and crashes. The next leader appends its no-op and crashes. n1
+                leads again and replicates x to a majority, but must not commit it: the other node
+                returns with the later term, wins, and overwrites x.
                 """);
     }
 }

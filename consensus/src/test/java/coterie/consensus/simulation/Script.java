@@ -45,8 +45,8 @@ public record Script(String protocol, String scenario, long seed, LongFunction<P
             String suffix = isFenced ? "-with-token" : "";
             String then =
                     isFenced
-                            ? "\nThe store has seen a higher token by then, and refuses."
-                            : "\nThe store cannot tell, and takes its write.";
+                            ? "\nThe store has seen a higher fencing token, and rejects the write."
+                            : "\nThe store cannot detect this, and accepts the write.";
             all.add(
                     new Script(
                             "lease",
@@ -56,7 +56,7 @@ public record Script(String protocol, String scenario, long seed, LongFunction<P
                                     new Leases(new Stage(seed, 0, 1, 9), isFenced)
                                             .run(1, 1_500)
                                             .play(
-                                                    "a looks at its clock, stands still, and writes "
+                                                    "Client a checks its lease, pauses, and writes "
                                                             + "when b has the lease."
                                                             + then)));
             all.add(
@@ -111,8 +111,8 @@ public record Script(String protocol, String scenario, long seed, LongFunction<P
         stage.pass(100);
         return paxos.play(
                 """
-                A proposer asks for promises, and then for votes. The learner hears a majority vote in
-                one ballot, and x is chosen.
+                A proposer collects promises, and then votes. The learner sees a majority accept in
+                one ballot, so x is chosen.
                 """);
     }
 
@@ -126,11 +126,11 @@ public record Script(String protocol, String scenario, long seed, LongFunction<P
         return paxos.play(
                 backOffMillis == 0
                         ? """
-                        Each proposer tries again at once, and its Prepare arrives before the other's Accept.
-                        Nothing goes wrong, and nothing is ever chosen.
+                        Each proposer retries immediately, and its Prepare arrives before the other's Accept.
+                        Safety holds, but no value is ever chosen.
                         """
                         : """
-                        A proposer that is refused waits for a random time, in which the other gets through.
+                        A rejected proposer backs off for a random time, which lets the other one finish.
                         """);
     }
 
@@ -143,7 +143,7 @@ public record Script(String protocol, String scenario, long seed, LongFunction<P
         stage.pass(100);
         return paxos.play(
                 """
-                a1 promises and dies. The two phases need a majority each, not the same one.
+                a1 promises and crashes. Each phase needs a majority, but not the same one.
                 """);
     }
 
@@ -158,8 +158,8 @@ public record Script(String protocol, String scenario, long seed, LongFunction<P
         stage.pass(100);
         return paxos.play(
                 """
-                p1 has all promises and dies. Unlike a coordinator of two-phase commit it blocks
-                nobody: a higher ballot takes over.
+                p1 has all promises and crashes. Unlike a two-phase commit coordinator, it blocks no
+                other node: a higher ballot takes over.
                 """);
     }
 
@@ -179,8 +179,8 @@ public record Script(String protocol, String scenario, long seed, LongFunction<P
         stage.pass(100);
         return paxos.play(
                 """
-                x is chosen while the learner is down, so nobody knows. Only a new ballot can find
-                out: p2 wants y, hears of one vote for x, and has to propose x.
+                x is chosen while the learner is down, so no node knows it. A new ballot reveals it:
+                p2 wants y, learns of one vote for x, and must propose x.
                 """);
     }
 

@@ -319,7 +319,7 @@ public final class AgreedCodec {
 
     private static MalformedException unknownFormat(String what, int found, int known) {
         return new MalformedException(
-                "a " + what + " of format " + found + "; this program knows " + known);
+                "a " + what + " of format " + found + "; this version supports " + known);
     }
 
     private static void checkEnd(Input in) throws MalformedException {
@@ -343,7 +343,7 @@ public final class AgreedCodec {
     private static String bucket(Input in) throws MalformedException {
         String bucket = in.text();
         if (!Key.isBucket(bucket)) {
-            throw new MalformedException("'" + bucket + "' is no bucket");
+            throw new MalformedException("'" + bucket + "' is not a valid bucket name");
         }
         return bucket;
     }

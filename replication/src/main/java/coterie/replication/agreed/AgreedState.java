@@ -140,7 +140,7 @@ public record AgreedState(
         if (!buckets.containsKey(set.bucket()) && buckets.size() >= MAX_BUCKETS) {
             return rejected(
                     Reason.CONFLICT,
-                    "the properties of " + MAX_BUCKETS + " buckets are set, which is the limit");
+                    MAX_BUCKETS + " buckets already have properties, which is the limit");
         }
         TreeMap<String, BucketProperties> changed = new TreeMap<>(buckets);
         BucketProperties before = bucket(set.bucket());
@@ -156,7 +156,7 @@ public record AgreedState(
 
     private Applied relocate(Command.Relocate relocate) {
         if (!addresses.containsKey(relocate.member())) {
-            return rejected(Reason.UNKNOWN_MEMBER, relocate.member() + " is no member");
+            return rejected(Reason.UNKNOWN_MEMBER, relocate.member() + " is not a member");
         }
         TreeMap<NodeId, Address> changed = new TreeMap<>(addresses);
         changed.put(relocate.member(), relocate.address());
@@ -167,7 +167,7 @@ public record AgreedState(
     private Applied set(Command.SetDisk set) {
         NodeId member = set.member();
         if (!membership.states().containsKey(member)) {
-            return rejected(Reason.UNKNOWN_MEMBER, member + " is no member");
+            return rejected(Reason.UNKNOWN_MEMBER, member + " is not a member");
         }
         Disk before = strong.disks().get(member);
         if (before != null && before.id() == set.disk()) {
@@ -188,7 +188,7 @@ public record AgreedState(
                             + membership.epoch()
                             + ", not "
                             + at
-                            + "; look at the status again");
+                            + "; check the status again");
         }
         if (!strong.areInUse()) {
             return rejected(Reason.CONFLICT, "this cluster has never had strong keys");
@@ -222,7 +222,7 @@ public record AgreedState(
         if (next.values().stream().noneMatch(one -> one.may(Grant.Role.ADMIN, Grant.ALL))) {
             return rejected(
                     Reason.CONFLICT,
-                    "nobody would have the role admin:*; create such a token first");
+                    "no token would have the role admin:*; create such a token first");
         }
         return new Applied(new AgreedState(membership, addresses, buckets, id, strong, next), null);
     }

@@ -52,7 +52,7 @@ public record Grant(Role role, String buckets) {
             }
         }
         throw new IllegalArgumentException(
-                "the role '" + parts[0] + "' is none of read, write and admin");
+                "the role '" + parts[0] + "' is not read, write or admin");
     }
 
     boolean allows(Role needed, String bucket) {

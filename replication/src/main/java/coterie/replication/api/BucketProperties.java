@@ -58,7 +58,7 @@ public record BucketProperties(
         if (count instanceof Count.Exactly exactly
                 && (exactly.value() < 1 || exactly.value() > n)) {
             throw new IllegalArgumentException(
-                    name + " " + exactly.value() + " is not in 1 to " + n + ", the n");
+                    name + " " + exactly.value() + " is not in 1 to " + n + ", the bucket's n");
         }
     }
 }

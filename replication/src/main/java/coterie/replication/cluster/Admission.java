@@ -73,7 +73,9 @@ public final class Admission {
         try {
             request = JoinCodec.decodeRequest(question);
         } catch (MalformedException e) {
-            answer.accept(new Refused(Reason.MALFORMED, "the request to join: " + e.getMessage()));
+            answer.accept(
+                    new Refused(
+                            Reason.MALFORMED, "the join request is invalid: " + e.getMessage()));
             return;
         }
         asked(request, answer);
@@ -110,9 +112,9 @@ public final class Admission {
                     answer.accept(
                             new Refused(
                                     Reason.NOT_AGREED,
-                                    "no majority of the voters "
+                                    "a majority of the voters "
                                             + changes.agreement().voters()
-                                            + " has agreed in time"));
+                                            + " did not agree in time"));
         }
     }
 
@@ -134,17 +136,19 @@ public final class Admission {
     private @Nullable Refused objection(JoinRequest request, AgreedState agreed) {
         NodeId id = request.member().id();
         if (!agreed.membership().states().containsKey(view.self())) {
-            return new Refused(Reason.OTHER, view.self() + " is no member any more; ask another");
+            return new Refused(
+                    Reason.OTHER,
+                    view.self() + " is no longer a member; join through another node");
         }
         if (request.newestState() < AgreedCodec.formatOf(agreed)) {
             return new Refused(
                     Reason.OTHER_FORMAT,
                     id
-                            + " reads states up to format "
+                            + " supports cluster metadata up to format "
                             + request.newestState()
-                            + ", and the cluster's has format "
+                            + ", but the cluster uses format "
                             + AgreedCodec.formatOf(agreed)
-                            + " by now; start it from a newer program");
+                            + "; upgrade the node");
         }
         if (!request.formats().equals(JoinCodec.formats())) {
             return new Refused(
@@ -160,20 +164,20 @@ public final class Admission {
         if (request.cluster() != null && !request.cluster().equals(cluster)) {
             return new Refused(
                     Reason.OTHER_CLUSTER,
-                    "the data folder of "
+                    "the data directory of "
                             + id
                             + " belongs to the cluster "
                             + request.cluster()
-                            + ", and "
+                            + ", but "
                             + view.self()
-                            + " to the cluster "
+                            + " belongs to the cluster "
                             + cluster);
         }
         MemberState state = agreed.membership().states().get(id);
         Address known = agreed.addresses().get(id);
         if (agreed.membership().former().contains(id) || state == MemberState.REMOVED) {
             return new Refused(
-                    Reason.ID_USED_BEFORE, id + " was a member before; ids are never given again");
+                    Reason.ID_USED_BEFORE, id + " was a member before; ids cannot be reused");
         }
         if (state != null) {
             return known != null && request.isFrom(known)
@@ -181,9 +185,9 @@ public final class Admission {
                     : new Refused(
                             Reason.ID_IN_USE,
                             id
-                                    + " is a member already, at "
+                                    + " is already a member, at "
                                     + (known == null ? "an unknown address" : known.peer())
-                                    + "; ids are given once");
+                                    + "; choose another id");
         }
         Refused taken = addressTaken(request, agreed);
         return taken != null ? taken : changeUnderWay(agreed);
@@ -194,7 +198,7 @@ public final class Admission {
             if (request.isFrom(member.getValue())) {
                 return new Refused(
                         Reason.ADDRESS_IN_USE,
-                        member.getKey() + " is found at " + member.getValue().peer() + " already");
+                        member.getKey() + " already has the address " + member.getValue().peer());
             }
         }
         return null;
@@ -206,7 +210,7 @@ public final class Admission {
                 ? null
                 : new Refused(
                         Reason.CHANGE_UNDER_WAY,
-                        "another change of the ring is under way: " + change.change());
+                        "another ring change is in progress: " + change.change());
     }
 
     /** Tells it all that is agreed on, unless it has been undone meanwhile. */
@@ -219,8 +223,7 @@ public final class Admission {
                             : new Refused(
                                     Reason.ID_USED_BEFORE,
                                     id
-                                            + " became a member, and the change was undone at once;"
-                                            + " ids are never given again"));
+                                            + " became a member, but the change was cancelled; ids cannot be reused"));
         });
     }
 

@@ -196,7 +196,7 @@ public final class Agreement {
      */
     public void propose(Command command, long timeoutNanos, Consumer<Decision> listener) {
         if (!hasRoom()) {
-            listener.accept(new Decision.NotAgreed("this node's disk does not answer"));
+            listener.accept(new Decision.NotAgreed("this node's disk is not responding"));
             return;
         }
         ProposalId id = log.nextId();
@@ -344,7 +344,7 @@ public final class Agreement {
             case ProposalOutcome.Ineffective ineffective ->
                     answer(
                             ineffective.id(),
-                            new Decision.NotAgreed("it came too late to have an effect"));
+                            new Decision.NotAgreed("it arrived too late to take effect"));
             case ProposalOutcome.Refused refused ->
                     answer(refused.id(), new Decision.NotAgreed(reason(refused.cause())));
             case ProposalOutcome.Unknown unknown -> answer(unknown.id(), new Decision.Unknown());
@@ -358,8 +358,8 @@ public final class Agreement {
 
     private static String reason(ProposalOutcome.Cause cause) {
         return switch (cause) {
-            case FULL -> "too many changes wait to be agreed on";
-            case NO_LEADER -> "no voter was found that could propose it";
+            case FULL -> "too many changes are pending";
+            case NO_LEADER -> "no voter could propose the change";
         };
     }
 

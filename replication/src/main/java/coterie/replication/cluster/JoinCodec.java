@@ -67,7 +67,7 @@ public final class JoinCodec {
      */
     public static JoinRequest decodeRequest(byte[] bytes) throws MalformedException {
         Input in = new Input(bytes);
-        checkFormat("request to join", in.u8());
+        checkFormat("join request", in.u8());
         try {
             NodeId id = new NodeId(in.text());
             String zone = in.text();
@@ -117,7 +117,7 @@ public final class JoinCodec {
      */
     public static JoinAnswer decodeAnswer(byte[] bytes) throws MalformedException {
         Input in = new Input(bytes);
-        checkFormat("answer to a request to join", in.u8());
+        checkFormat("join response", in.u8());
         int kind = in.u8();
         return switch (kind) {
             case JOINED -> joined(in);
@@ -143,7 +143,7 @@ public final class JoinCodec {
     private static void checkFormat(String what, int found) throws MalformedException {
         if (found != FORMAT) {
             throw new MalformedException(
-                    "a " + what + " of format " + found + "; this program knows " + FORMAT);
+                    "a " + what + " of format " + found + "; this version supports " + FORMAT);
         }
     }
 }

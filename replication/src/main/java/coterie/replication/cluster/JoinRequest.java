@@ -51,7 +51,7 @@ public record JoinRequest(
         public String toString() {
             return String.format(
                     Locale.ROOT,
-                    "format %d of states, %d of commands, %d of the log",
+                    "metadata format %d, command format %d, log format %d",
                     state,
                     command,
                     log);

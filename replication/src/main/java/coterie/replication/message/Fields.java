@@ -47,7 +47,7 @@ final class Fields {
     static String bucket(Input in) throws MalformedException {
         String bucket = in.text();
         if (!Key.isBucket(bucket) && !Key.isOwnBucket(bucket)) {
-            throw new MalformedException("'" + bucket + "' is no bucket");
+            throw new MalformedException("'" + bucket + "' is not a valid bucket name");
         }
         return bucket;
     }

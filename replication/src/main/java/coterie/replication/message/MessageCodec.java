@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The bytes of a message: its kind, its id, the epoch, then what it lays out itself. {@code
- * docs/internals/wire-format.md} has the layout.
+ * replication/WIRE-FORMAT.md} has the layout.
  *
  * <p>A newer version may append fields to any message, which this one ignores, and may add kinds.
  * Kinds below {@link #FIRST_REPLY} are requests and the others replies, so that an older node can

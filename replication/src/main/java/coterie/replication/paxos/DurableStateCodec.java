@@ -51,7 +51,10 @@ public final class DurableStateCodec {
         int format = in.u8();
         if (format != FORMAT) {
             throw new MalformedException(
-                    "a log's state of format " + format + "; this program knows " + FORMAT);
+                    "a metadata log state of format "
+                            + format
+                            + "; this version supports "
+                            + FORMAT);
         }
         try {
             Generation generation = LogFields.generation(in);

@@ -167,9 +167,9 @@ public final class PaxosCodec {
         int format = in.u8();
         if (format != FORMAT) {
             throw new MalformedException(
-                    "a message about the log of format "
+                    "a metadata log message of format "
                             + format
-                            + "; this program knows "
+                            + "; this version supports "
                             + FORMAT);
         }
         try {

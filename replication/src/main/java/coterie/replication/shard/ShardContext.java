@@ -181,7 +181,8 @@ public final class ShardContext {
         } else if (timeoutNanos <= PAUSE_NANOS) {
             failed.accept(
                     new Failure.NotReady(
-                            "the voters have not agreed yet that every member has strong keys and sessions"));
+                            "strong keys and sessions are available once the voters agree that"
+                                    + " every member supports them"));
         } else {
             long deadline = environment().nanos() + timeoutNanos;
             environment()

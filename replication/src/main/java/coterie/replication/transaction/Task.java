@@ -38,7 +38,7 @@ final class Task {
     private final long timeoutNanos;
     private final long deadline;
     private final Environment.Timer timer;
-    private Failure hindrance = new Failure.NotReady("the time was up between two steps");
+    private Failure hindrance = new Failure.NotReady("timed out between two steps");
     private int failures;
     private boolean hasEnded;
 
@@ -110,7 +110,7 @@ final class Task {
                         case Failure.NotReady why -> why;
                         case Failure.StorageFull _ ->
                                 new Failure.NotReady("the disks of a key's replicas are full");
-                        default -> new Failure.NotReady("a key's proposer sheds load");
+                        default -> new Failure.NotReady("a key's proposer is overloaded");
                     };
         }
         if (!hasEnded) {

@@ -105,9 +105,9 @@ final class Handshake {
                     RefusalReason.OTHER_NODE,
                     "node "
                             + accepted.greeting().node()
-                            + " answers where "
+                            + " responded where "
                             + expected
-                            + " is expected");
+                            + " was expected");
         }
         return verdict;
     }
@@ -130,7 +130,7 @@ final class Handshake {
                     RefusalReason.INCOMPATIBLE_VERSION,
                     "protocol "
                             + version
-                            + " does not go with protocol "
+                            + " is incompatible with protocol "
                             + ProtocolVersion.CURRENT);
         }
         return asks
@@ -165,8 +165,7 @@ final class Handshake {
                     RefusalReason.FORMER_MEMBER,
                     "node "
                             + node
-                            + " has left the cluster or was removed,"
-                            + " and its name is never given again");
+                            + " has left the cluster or was removed, and its id cannot be reused");
         }
         Peer peer = peers.get(node);
         if (peer == null) {
@@ -181,7 +180,7 @@ final class Handshake {
         if (peer.isAnother(greeting.life())) {
             return new Refused(
                     RefusalReason.RUNS_TWICE,
-                    "node %1$s runs already, and another process at %2$s says that it is %1$s, too"
+                    "node %1$s is already running, and another process at %2$s also claims to be %1$s"
                             .formatted(node, greeting.peerAddress()));
         }
         Refused refused = theirs == null ? otherFounders(greeting, ours != null) : null;
@@ -215,10 +214,9 @@ final class Handshake {
         }
         return new Refused(
                 RefusalReason.OTHER_FOUNDERS,
-                "the cluster cannot form: --cluster must be the same list on each founder, but"
-                        + " node "
+                "the cluster cannot form: --cluster must be the same list on each initial member, but node "
                         + greeting.node()
-                        + " was given another address of "
+                        + " was given a different address for "
                         + elsewhere.getKey()
                         + " than "
                         + settings.self()
@@ -247,9 +245,9 @@ final class Handshake {
                 RefusalReason.UNKNOWN_NODE,
                 "node "
                         + node
-                        + " is no member of the cluster"
+                        + " is not a member of the cluster"
                         + (isAhead
-                                ? " as node %s knows it at epoch %s; but %s goes by epoch %s"
+                                ? " as node %s knows it at epoch %s; but %s is at epoch %s"
                                         .formatted(settings.self(), own, node, greeting.epoch())
                                 : ""));
     }

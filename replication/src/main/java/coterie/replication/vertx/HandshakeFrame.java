@@ -51,7 +51,7 @@ record HandshakeFrame(int kind, ProtocolVersion version) {
     /** Reads the beginning of a frame. */
     static HandshakeFrame read(Input in) throws MalformedException {
         if (in.u32() != MAGIC) {
-            throw new MalformedException("it does not begin with the protocol's mark");
+            throw new MalformedException("it does not start with the protocol's magic number");
         }
         return new HandshakeFrame(in.u8(), new ProtocolVersion(in.u16(), in.u16()));
     }

@@ -153,13 +153,11 @@ final class IncomingConnection {
         parts.counters().malformedFrames.increment();
         switch (state) {
             case SILENT ->
-                    refuse(
-                            RefusalReason.MALFORMED,
-                            "this is no handshake: " + malformed.getMessage());
-            case ASKING -> refuse(RefusalReason.MALFORMED, "after a question nothing may come");
+                    refuse(RefusalReason.MALFORMED, "invalid handshake: " + malformed.getMessage());
+            case ASKING -> refuse(RefusalReason.MALFORMED, "unexpected data after a join request");
             case ANSWERING, GREETED, CLOSED -> {
                 LOG.warn(
-                        "{} sent a malformed frame, its connection is closed: {}",
+                        "{} sent a malformed frame; closing its connection: {}",
                         from == null ? socket.remoteAddress() : from.id(),
                         malformed.getMessage());
                 close();
@@ -172,7 +170,7 @@ final class IncomingConnection {
         if (state == State.SILENT) {
             begin(bytes, at, length);
         } else if (peer == null) {
-            throw new MalformedException("a frame after a question");
+            throw new MalformedException("a frame after a join request");
         } else if (HandshakeFrame.isOne(bytes, at, length)) {
             throw new MalformedException("a handshake after the handshake");
         } else if (!Heartbeat.is(bytes, at)) {
@@ -193,7 +191,7 @@ final class IncomingConnection {
                     when !PeerGuard.vouchesFor(socket, said.node()) ->
                     refuse(
                             RefusalReason.UNTRUSTED,
-                            "the caller's certificate does not name " + said.node());
+                            "the peer's certificate does not name " + said.node());
             case Handshake.Refused refused -> refuse(refused.reason(), refused.detail());
             case Handshake.Accepted accepted -> {
                 Peer peer = parts.peers().get(accepted.greeting().node());
@@ -233,11 +231,11 @@ final class IncomingConnection {
     private void ask(Handshake.Asked asked) {
         StrangerListener answers = parts.peers().strangers();
         if (answers == null) {
-            refuse(RefusalReason.NO_ANSWER, "this node answers no questions now");
+            refuse(RefusalReason.NO_ANSWER, "this node does not accept join requests now");
         } else if (!questions.begin()) {
             refuse(
                     RefusalReason.OVERLOADED,
-                    OpenQuestions.MOST + " questions wait for their answers already");
+                    OpenQuestions.MOST + " join requests are already pending");
         } else {
             cancelTimer();
             state = State.ASKING;
@@ -245,7 +243,7 @@ final class IncomingConnection {
             refuseAfter(
                     patience,
                     RefusalReason.NO_ANSWER,
-                    "no answer within " + patience.toMillis() + " ms");
+                    "no response within " + patience.toMillis() + " ms");
             Consumer<byte[]> answer = said -> loop.execute(() -> answer(asked.version(), said));
             String remote = String.valueOf(socket.remoteAddress());
             // As a task of the loop's, so that what the listener throws stops the node.
@@ -260,9 +258,9 @@ final class IncomingConnection {
         if (answer.length > StrangerFrame.MAX_ANSWER_BYTES) {
             refuse(
                     RefusalReason.NO_ANSWER,
-                    "the answer would have "
+                    "the response would have "
                             + answer.length
-                            + " bytes, and "
+                            + " bytes, but at most "
                             + StrangerFrame.MAX_ANSWER_BYTES
                             + " are allowed");
         } else {

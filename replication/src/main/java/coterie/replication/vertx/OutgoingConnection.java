@@ -82,7 +82,7 @@ final class OutgoingConnection {
                         loop,
                         limits.heartbeat(),
                         outbox::addHeartbeat,
-                        () -> lost("it has fallen silent"));
+                        () -> lost("it stopped responding"));
     }
 
     Peer peer() {
@@ -197,7 +197,7 @@ final class OutgoingConnection {
             reader.read(chunk, (bytes, at, length) -> take(from, bytes, at, length));
         } catch (MalformedException malformed) {
             parts.counters().malformedFrames.increment();
-            lost("answers with what is no handshake: " + malformed.getMessage());
+            lost("sent an invalid handshake: " + malformed.getMessage());
         }
     }
 
@@ -208,7 +208,7 @@ final class OutgoingConnection {
     private boolean take(NetSocketInternal from, byte[] bytes, int at, int length)
             throws MalformedException {
         if (state == State.GREETING && !PeerGuard.vouchesFor(from, peer.id())) {
-            distrust("the certificate there does not name " + peer.id());
+            distrust("its certificate does not name " + peer.id());
         } else if (state == State.GREETING) {
             switch (parts.handshake().answer(peer.id(), bytes, at, length)) {
                 case Handshake.Accepted accepted -> {
@@ -237,7 +237,7 @@ final class OutgoingConnection {
      * have been wrong, it will connect to this node, and that sign of life makes it try again.
      */
     private void refusedByPeer(Handshake.RefusedByPeer refused) {
-        lost("it refuses this node: " + refused.detail(), refused);
+        lost("it rejects this node: " + refused.detail(), refused);
         if (refused.reason() == RefusalReason.FORMER_MEMBER) {
             cancelTimer();
         }

@@ -159,11 +159,11 @@ public final class PeerGuard {
             case SECRET ->
                     hasCertificate || hasSecret
                             ? null
-                            : "this cluster asks for its secret: give --secret-file";
+                            : "this cluster requires its secret: give --secret-file";
             case CERTIFICATE ->
                     hasCertificate
                             ? null
-                            : "this cluster asks for TLS: give --tls.cert, --tls.key and --tls.ca";
+                            : "this cluster requires TLS: give --tls.cert, --tls.key and --tls.ca";
         };
     }
 
@@ -184,7 +184,7 @@ public final class PeerGuard {
     /** Why a layer has given up, or null where the failure is another one. */
     static @Nullable String distrust(Throwable failure) {
         return switch (failure instanceof DecoderException ? failure.getCause() : failure) {
-            case NotSslRecordException _ -> "the other side speaks no TLS";
+            case NotSslRecordException _ -> "the other side does not use TLS";
             case SSLHandshakeException refused -> "TLS failed: " + refused.getMessage();
             case GeneralSecurityException refused -> refused.getMessage();
             case null, default -> null;

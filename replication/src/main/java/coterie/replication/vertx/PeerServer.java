@@ -55,7 +55,8 @@ final class PeerServer {
             return;
         }
         if (connections.stream().filter(IncomingConnection::isSilent).count() == MOST_UNGREETED) {
-            connection.turnAway(MOST_UNGREETED + " connections wait for their handshake already");
+            connection.turnAway(
+                    MOST_UNGREETED + " connections are already waiting for their handshake");
             return;
         }
         connections.add(connection);

@@ -31,7 +31,7 @@ final class RefusalLog {
         if (said.size() > REMEMBERED) {
             said.pollFirstEntry();
         }
-        LOG.warn("refused a peer at {}: {}", remoteHost, detail);
+        LOG.warn("rejected a peer at {}: {}", remoteHost, detail);
         return true;
     }
 }

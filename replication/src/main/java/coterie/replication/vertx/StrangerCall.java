@@ -96,7 +96,7 @@ public final class StrangerCall {
         long timer =
                 vertx.setTimer(
                         timeout.toMillis(),
-                        _ -> fail("gave no answer within " + timeout.toMillis() + " ms"));
+                        _ -> fail("did not respond within " + timeout.toMillis() + " ms"));
         end.future()
                 .onComplete(_ -> {
                     vertx.cancelTimer(timer);
@@ -115,10 +115,10 @@ public final class StrangerCall {
         }
         connected.exceptionHandler(failure ->
                 fail(
-                        "broke off: "
+                        "closed the connection: "
                                 + Objects.requireNonNullElse(
                                         PeerGuard.distrust(failure), failure.toString())));
-        connected.closeHandler(_ -> fail("hung up without an answer"));
+        connected.closeHandler(_ -> fail("closed the connection without a response"));
         connected.handler(this::received);
         guard.calling(connected);
         var _ = connected.write(question);
@@ -131,7 +131,7 @@ public final class StrangerCall {
         try {
             reader.read(chunk, this::take);
         } catch (MalformedException malformed) {
-            fail("does not answer as a member would: " + malformed.getMessage());
+            fail("did not respond like a Coterie node: " + malformed.getMessage());
         }
     }
 
@@ -139,7 +139,7 @@ public final class StrangerCall {
         StrangerFrame.Reply reply = StrangerFrame.readReply(bytes, at, length);
         if (reply.refusal() != null) {
             RefusalReason reason = reply.refusal().reason();
-            fail(reason, "refuses to answer (" + reason + "): " + reply.refusal().detail());
+            fail(reason, "rejected the request (" + reason + "): " + reply.refusal().detail());
         } else if (reply.answer() != null) {
             end.tryComplete(reply.answer().getBytes());
         }

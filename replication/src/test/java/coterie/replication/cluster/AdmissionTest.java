@@ -187,8 +187,8 @@ class AdmissionTest {
 
     @Test
     void whoCannotBeAMemberIsToldWhy() {
-        assertRefused(request(N2, 4, 1), Reason.ID_IN_USE, "n2 is a member already, at h:2");
-        assertRefused(request(N4, 3, 1), Reason.ADDRESS_IN_USE, "n3 is found at h:3");
+        assertRefused(request(N2, 4, 1), Reason.ID_IN_USE, "n2 is already a member, at h:2");
+        assertRefused(request(N4, 3, 1), Reason.ADDRESS_IN_USE, "n3 already has the address h:3");
         JoinRequest plain = request(N4, 4, 1);
         assertRefused(
                 new JoinRequest(
@@ -199,7 +199,7 @@ class AdmissionTest {
                         plain.formats()),
                 Reason.OTHER_CLUSTER,
                 "n4 belongs to the cluster 00000000000000ff",
-                "n1 to the cluster " + CLUSTER);
+                "n1 belongs to the cluster " + CLUSTER);
         assertRefused(
                 new JoinRequest(
                         plain.member(),
@@ -208,10 +208,10 @@ class AdmissionTest {
                         null,
                         new JoinRequest.Formats(9, 1, 1)),
                 Reason.OTHER_FORMAT,
-                "n4 reads format 9 of states",
-                "n1 reads format 1 of states");
+                "n4 reads metadata format 9",
+                "n1 reads metadata format 1");
         assertThat(proposed).isEmpty();
-        assertRefused(replacing(new NodeId("n9")), Reason.REJECTED, "n9 is no member");
+        assertRefused(replacing(new NodeId("n9")), Reason.REJECTED, "n9 is not a member");
         List<JoinAnswer> answers = new ArrayList<>();
         admission.asked(new byte[] {1, 0}, answers::add);
         assertThat(answers).hasSize(1).first().isInstanceOf(Refused.class);
@@ -223,10 +223,10 @@ class AdmissionTest {
         JoinRequest old =
                 new JoinRequest(plain.member(), plain.address(), null, null, plain.formats(), 1);
         agreed = agreed.apply(new Command.Identify(new ClusterId("00000000000000aa"))).state();
-        assertRefused(old, Reason.OTHER_FORMAT, "n4 reads states up to format 1");
+        assertRefused(old, Reason.OTHER_FORMAT, "n4 supports cluster metadata up to format 1");
 
         agreed = founding().apply(new Command.SetDisk(new NodeId("n1"), 1)).state();
-        assertRefused(old, Reason.OTHER_FORMAT, "the cluster's has format 3");
+        assertRefused(old, Reason.OTHER_FORMAT, "the cluster uses format 3");
 
         agreed = founding();
 
@@ -289,6 +289,6 @@ class AdmissionTest {
         while (agreed.membership().undertaking() != null) {
             agreed = agreed.apply(new Command.Advance(agreed.membership().epoch())).state();
         }
-        assertRefused(request(new NodeId("n5"), 5, 1), Reason.OTHER, "n1 is no member any more");
+        assertRefused(request(new NodeId("n5"), 5, 1), Reason.OTHER, "n1 is no longer a member");
     }
 }

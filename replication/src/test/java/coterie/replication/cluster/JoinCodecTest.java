@@ -123,7 +123,7 @@ class JoinCodecTest {
         }
         byte[] newer = whole.clone();
         newer[0] = 2;
-        assertMalformed(newer, "format 2; this program knows 1");
+        assertMalformed(newer, "format 2; this version supports 1");
         byte[] shouting = whole.clone();
         shouting[2] = 'N';
         assertMalformed(shouting, "N4");

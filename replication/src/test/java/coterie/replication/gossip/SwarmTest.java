@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A thousand nodes gossip, and the bounds of {@code docs/internals/gossip.md} hold. */
+/** A thousand nodes gossip within bounds on traffic, detection time and false positives. */
 class SwarmTest {
 
     private static final GossipSettings LIFEGUARD = GossipSettings.every(SECOND);

@@ -234,7 +234,7 @@ class MessageCodecTest {
         bucket[18] = '/';
         assertThatThrownBy(() -> decode(bucket))
                 .isInstanceOf(MalformedException.class)
-                .hasMessage("'/' is no bucket");
+                .hasMessage("'/' is not a valid bucket name");
         byte[] empty = Arrays.copyOf(read, read.length - 1);
         empty[19] = 0;
         assertThatThrownBy(() -> decode(empty)).isInstanceOf(MalformedException.class);

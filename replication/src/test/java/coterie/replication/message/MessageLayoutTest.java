@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * The bytes of every kind of message, for keeps: nodes of different versions talk to each other
- * while a cluster is upgraded. {@code docs/internals/wire-format.md} explains them.
+ * while a cluster is upgraded. {@code replication/WIRE-FORMAT.md} explains them.
  */
 class MessageLayoutTest {
 

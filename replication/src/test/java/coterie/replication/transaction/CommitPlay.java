@@ -113,7 +113,7 @@ public final class CommitPlay {
                         .distinct()
                         .toList();
         return new Play(
-                "One transaction that n1 coordinates: " + protocol + ", " + trouble + ".",
+                "n1 coordinates one transaction: " + protocol + ", " + trouble + ".",
                 lanes,
                 play.steps,
                 List.of(Play.Step.untimed("", "all or nothing: " + verdict.words)));

@@ -157,8 +157,8 @@ class HandshakeTest {
                         new Handshake.Refused(
                                 RefusalReason.OTHER_FOUNDERS,
                                 "the cluster cannot form: --cluster must be the same list on each"
-                                        + " founder, but node n2 was given another address of n2"
-                                        + " than n1, which was given h:3"));
+                                        + " initial member, but node n2 was given a different address"
+                                        + " for n2 than n1, which was given h:3"));
     }
 
     /** The cluster knows where its members are by now, and the list of its founding does not. */
@@ -249,7 +249,7 @@ class HandshakeTest {
                             Handshake.RefusedByPeer.class,
                             refused -> {
                                 assertThat(refused.reason()).isEqualTo(RefusalReason.RUNS_TWICE);
-                                assertThat(refused.detail()).contains("node n2 runs already");
+                                assertThat(refused.detail()).contains("node n2 is already running");
                             });
         }
         Fixture.await(two.abort());
@@ -270,7 +270,7 @@ class HandshakeTest {
                 .isEqualTo(
                         new Handshake.Refused(
                                 RefusalReason.INCOMPATIBLE_VERSION,
-                                "protocol 2.0 does not go with protocol 1.0"));
+                                "protocol 2.0 is incompatible with protocol 1.0"));
     }
 
     @Test
@@ -279,7 +279,8 @@ class HandshakeTest {
                 .isEqualTo(
                         new Handshake.Refused(
                                 RefusalReason.OTHER_CLUSTER,
-                                "node n2 belongs to cluster 00000000deadbeef, and n1 to cluster 00000000c07e21e0"));
+                                "node n2 belongs to cluster 00000000deadbeef, and n1 to cluster"
+                                        + " 00000000c07e21e0"));
     }
 
     @Test
@@ -287,7 +288,8 @@ class HandshakeTest {
         assertThat(judge(helloOf(fixture.settings(new NodeId("n9")))))
                 .isEqualTo(
                         new Handshake.Refused(
-                                RefusalReason.UNKNOWN_NODE, "node n9 is no member of the cluster"));
+                                RefusalReason.UNKNOWN_NODE,
+                                "node n9 is not a member of the cluster"));
         assertThat(judge(helloOf(fixture.settings(N1))))
                 .isEqualTo(
                         new Handshake.Refused(RefusalReason.SAME_NODE, "both sides are node n1"));
@@ -325,7 +327,7 @@ class HandshakeTest {
                 .isEqualTo(
                         new Handshake.Refused(
                                 RefusalReason.INCOMPATIBLE_VERSION,
-                                "protocol 2.0 does not go with protocol 1.0"));
+                                "protocol 2.0 is incompatible with protocol 1.0"));
     }
 
     @Test
@@ -350,7 +352,7 @@ class HandshakeTest {
         assertThat(RawPeer.handshake(fixture.settings(N1)).answer(N2, welcome, 0, welcome.length))
                 .isEqualTo(
                         new Handshake.Refused(
-                                RefusalReason.OTHER_NODE, "node n3 answers where n2 is expected"));
+                                RefusalReason.OTHER_NODE, "node n3 responded where n2 was expected"));
     }
 
     @Test

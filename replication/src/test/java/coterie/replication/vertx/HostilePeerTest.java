@@ -77,7 +77,7 @@ class HostilePeerTest {
                             Handshake.RefusedByPeer.class,
                             refused -> {
                                 assertThat(refused.reason()).isEqualTo(RefusalReason.MALFORMED);
-                                assertThat(refused.detail()).contains("this is no handshake");
+                                assertThat(refused.detail()).contains("invalid handshake");
                             });
             assertThat(peer.isClosedByPeer()).isTrue();
         }

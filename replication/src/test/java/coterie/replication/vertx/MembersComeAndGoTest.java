@@ -26,8 +26,7 @@ import org.junit.jupiter.api.Test;
 class MembersComeAndGoTest {
 
     private static final String GONE =
-            "turned away by n1: node n2 has left the cluster or was removed,"
-                    + " and its name is never given again";
+            "turned away by n1: node n2 has left the cluster or was removed, and its id cannot be reused";
 
     private final Fixture fixture = new Fixture();
     private final Recorder heard1 = new Recorder();

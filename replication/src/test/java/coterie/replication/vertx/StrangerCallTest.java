@@ -140,8 +140,7 @@ class StrangerCallTest {
         assertThat(failure)
                 .hasMessage(
                         fixture.address(N1)
-                                + " refuses to answer (NO_ANSWER):"
-                                + " this node answers no questions now");
+                                + " rejected the request (NO_ANSWER): this node does not accept join requests now");
         assertThat(refusals(member, RefusalReason.NO_ANSWER)).isEqualTo(1);
     }
 
@@ -152,7 +151,7 @@ class StrangerCallTest {
         Recorder.await(heard).answer().accept(new byte[StrangerListener.MAX_ANSWER_BYTES + 1]);
         StrangerCall.Failure failure = failureOf(call);
         assertThat(failure.refusal()).isEqualTo(RefusalReason.NO_ANSWER);
-        assertThat(failure).hasMessageContaining("8388609 bytes, and 8388608 are allowed");
+        assertThat(failure).hasMessageContaining("8388609 bytes, but at most 8388608 are allowed");
         assertThat(refusals(member, RefusalReason.NO_ANSWER)).isEqualTo(1);
     }
 
@@ -195,7 +194,7 @@ class StrangerCallTest {
     void givesUpOnOneThatSaysNothing() throws Exception {
         member(Fixture.LIMITS);
         assertThat(failureOf(ask(new byte[1], Duration.ofMillis(20))))
-                .hasMessage(fixture.address(N1) + " gave no answer within 20 ms");
+                .hasMessage(fixture.address(N1) + " did not respond within 20 ms");
         // What is said to one who has hung up goes nowhere.
         Recorder.await(heard).answer().accept(new byte[1]);
         Future<byte[]> call = ask("still there?");
@@ -254,15 +253,15 @@ class StrangerCallTest {
     void tellsWhenAnAnswerMakesNoSense() throws Exception {
         // Another length than any answer's, no handshake, a welcome, a part, and another protocol.
         assertThat(answeredWith("00800011")).hasMessageContaining("a frame of 8388625 bytes");
-        assertThat(answeredWith("00000004" + "48545450")).hasMessageContaining("mark");
+        assertThat(answeredWith("00000004" + "48545450")).hasMessageContaining("magic number");
         assertThat(answeredWith("0000000a" + "436f7465" + "02" + "00010000" + "00"))
                 .hasMessageContaining("kind 2");
         assertThat(answeredWith("0000000b" + "436f7465" + "05" + "00010000" + "7f" + "00"))
-                .hasMessageContaining("does not answer as a member would");
+                .hasMessageContaining("did not respond like a Coterie node");
         assertThat(answeredWith("0000000a" + "436f7465" + "05" + "00020000" + "00"))
                 .hasMessageContaining("protocol 2.0");
         assertThat(answeredWith("000000ff" + "436f"))
-                .hasMessage(fixture.address(N1) + " hung up without an answer");
+                .hasMessage(fixture.address(N1) + " closed the connection without a response");
     }
 
     private StrangerCall.Failure answeredWith(String hex) throws Exception {

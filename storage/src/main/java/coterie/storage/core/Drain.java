@@ -226,8 +226,7 @@ final class Drain {
     private boolean awaitPiece() throws IOException {
         IOException fault = outcome();
         if (fault != null) {
-            host.log().log(
-                    System.Logger.Level.ERROR, "a commit failed, and is tried once more", fault);
+            host.log().log(System.Logger.Level.ERROR, "a commit failed and will be retried", fault);
             room.releaseReserve();
             log.shrink();
             submit(false);
@@ -239,7 +238,7 @@ final class Drain {
             if (!room.explains(fault)) {
                 throw fault;
             }
-            host.log().log(System.Logger.Level.WARNING, "disk or map is full", fault);
+            host.log().log(System.Logger.Level.WARNING, "the disk or LMDB's map is full", fault);
             return false;
         }
         return true;

@@ -69,7 +69,7 @@ final class InlineReader {
         } catch (ClosedStoreException e) {
             return null;
         } catch (UncheckedIOException e) {
-            log.log(System.Logger.Level.ERROR, "a read failed and is not answered", e);
+            log.log(System.Logger.Level.ERROR, "a read failed and gets no response", e);
             return null;
         }
     }
@@ -131,7 +131,7 @@ final class InlineReader {
             return SideReader.withHints(own, key, rows, targets);
         } catch (DivergedException e) {
             applier.diverged().increment();
-            log.log(System.Logger.Level.ERROR, "a hint contradicts " + key, e);
+            log.log(System.Logger.Level.ERROR, "a hint conflicts with " + key, e);
             return SideReader.unverified(own);
         }
     }

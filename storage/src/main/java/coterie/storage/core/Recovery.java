@@ -122,12 +122,12 @@ final class Recovery {
             tables.damaged().increment();
             reports.log(
                     System.Logger.Level.ERROR,
-                    "the commit log is damaged, and acknowledged writes may be lost"
-                            + " here; the other replicas will be asked");
+                    "the commit log is corrupt, and this node may have lost acknowledged writes; it"
+                            + " will repair from the other replicas");
         }
         reports.log(
                 System.Logger.Level.INFO,
-                tail.numbers().size() + " groups of updates were brought in from the commit log");
+                "replayed " + tail.numbers().size() + " groups of updates from the commit log");
         return commit(last, damaged ? anew(last) : last, damaged || stored == null);
     }
 

@@ -67,7 +67,7 @@ final class ShardTrees {
                 throw new MalformedException("trees of another commit or another shape");
             }
         } catch (MalformedException e) {
-            host.log().log(System.Logger.Level.WARNING, "stored trees are of no use", e);
+            host.log().log(System.Logger.Level.WARNING, "the saved Merkle trees cannot be used", e);
         }
     }
 

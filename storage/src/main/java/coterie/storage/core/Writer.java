@@ -217,8 +217,7 @@ public final class Writer {
         IOException fault = written();
         boolean mayHelp = false;
         if (fault != null) {
-            host.log().log(
-                    System.Logger.Level.ERROR, "a commit failed, and is tried once more", fault);
+            host.log().log(System.Logger.Level.ERROR, "a commit failed and will be retried", fault);
             dots.renew();
             mayHelp = room.releaseReserve();
             draft();
@@ -253,10 +252,10 @@ public final class Writer {
         host.log().log(
                 System.Logger.Level.WARNING,
                 "the disk is full"
-                        + (reserveReleased ? ", and giving up the reserve was not enough" : ""));
+                        + (reserveReleased ? ", and releasing the reserve was not enough" : ""));
         endBatch(
                 shown
-                        ? new UpdateOutcome.Failed("disk or map is full")
+                        ? new UpdateOutcome.Failed("the disk or LMDB's map is full")
                         : new UpdateOutcome.Rejected(Cause.FULL));
         if (isAsync()) {
             // What was acknowledged stays, and is tried again after the interval.
@@ -297,7 +296,7 @@ public final class Writer {
             groups.end();
             trees.refuse(queue);
         } else {
-            stop(new IllegalStateException("disk or map is full"));
+            stop(new IllegalStateException("the disk or LMDB's map is full"));
         }
     }
 
@@ -323,8 +322,7 @@ public final class Writer {
         queue.close();
         host.log().log(
                 System.Logger.Level.ERROR,
-                "the shard has stopped and takes no more requests; "
-                        + "look after its disk, then restart the node"
+                "the shard has stopped and accepts no more requests; check its disk, then restart the node"
                         + (layers.unsynced().isEmpty() || !isAsync()
                                 ? ""
                                 : ". Writes of the last interval are lost"),

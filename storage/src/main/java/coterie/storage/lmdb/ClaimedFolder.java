@@ -89,8 +89,8 @@ public final class ClaimedFolder implements AutoCloseable {
         if (isRemote(type)) {
             LOG.log(
                     System.Logger.Level.WARNING,
-                    "data folder {0} is on a remote file system ({1}), where LMDB does not vouch"
-                            + " for what it keeps; move it to a local disk, or see to it that no"
+                    "data directory {0} is on a remote file system ({1}), where LMDB cannot"
+                            + " guarantee integrity; move it to a local disk, or make sure that no"
                             + " other machine ever opens it",
                     path,
                     type);
@@ -118,9 +118,7 @@ public final class ClaimedFolder implements AutoCloseable {
         if (lock == null) {
             channel.close();
             throw new FolderRefusedException(
-                    Reason.IN_USE,
-                    path,
-                    "is in use by another process; two nodes cannot share one");
+                    Reason.IN_USE, path, "is in use by another process; each node needs its own");
         }
         return channel;
     }
@@ -133,7 +131,7 @@ public final class ClaimedFolder implements AutoCloseable {
             throw new FolderRefusedException(
                     Reason.DAMAGED,
                     path,
-                    "is damaged: it has shards, but its file "
+                    "is corrupt: it has shards, but its file "
                             + FolderLabel.FILE_NAME
                             + " is missing");
         }
@@ -202,13 +200,13 @@ public final class ClaimedFolder implements AutoCloseable {
                     path,
                     "belongs to the cluster "
                             + known.cluster()
-                            + ", and this node to the cluster "
+                            + ", but this node belongs to the cluster "
                             + cluster);
         } else if (!known.node().equals(node)) {
             throw new FolderRefusedException(
                     Reason.OTHER_NODE,
                     path,
-                    "belongs to the node " + known.node() + ", and this node is " + node);
+                    "belongs to the node " + known.node() + ", but this node is " + node);
         } else {
             known = known.renew(path, FolderLabel.FORMAT_OF_FIRST_RELEASE);
         }

@@ -46,7 +46,7 @@ public final class FolderImage implements AutoCloseable {
                     flushes.removeIf(Engine.Flush::isDone)) {
                 if (System.nanoTime() - deadline > 0) {
                     throw new IOException(
-                            "a shard cannot store its commit log: its disk is full, or has failed");
+                            "a shard cannot store its commit log: its disk is full or has failed");
                 }
                 LockSupport.parkNanos(PAUSE.toNanos());
             }

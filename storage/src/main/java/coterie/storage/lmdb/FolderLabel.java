@@ -65,7 +65,7 @@ record FolderLabel(
         if (lines.size() < 2
                 || !lines.getFirst().equals(TITLE)
                 || !lines.getLast().equals(checksum(lines))) {
-            throw damaged(folder, "does not pass its checksum", null);
+            throw damaged(folder, "has a wrong checksum", null);
         }
         try {
             int format = Integer.parseInt(valueOf(lines, "format"));
@@ -75,7 +75,7 @@ record FolderLabel(
                         folder,
                         "has format "
                                 + format
-                                + ", which is newer than this program, which knows formats up to "
+                                + ", but this version supports only formats up to "
                                 + FORMAT);
             }
             return new FolderLabel(
@@ -88,7 +88,7 @@ record FolderLabel(
                             ? Integer.parseInt(valueOf(lines, "release"))
                             : 1);
         } catch (IllegalArgumentException e) {
-            throw damaged(folder, "does not make sense (" + e.getMessage() + ")", e);
+            throw damaged(folder, "is invalid (" + e.getMessage() + ")", e);
         }
     }
 
@@ -103,12 +103,12 @@ record FolderLabel(
 
     private static FolderRefusedException damaged(Path folder, String how, @Nullable Throwable e) {
         String why =
-                "is damaged: its file "
+                "is corrupt: its file "
                         + FILE_NAME
                         + " "
                         + how
-                        + "; restore the file from a backup of this folder, or"
-                        + " start the node with an empty folder and let the cluster repair it";
+                        + "; restore the file from a backup of this directory, or start the node"
+                        + " with an empty directory and let the cluster repair it";
         return e == null
                 ? new FolderRefusedException(Reason.DAMAGED, folder, why)
                 : new FolderRefusedException(Reason.DAMAGED, folder, why, e);

@@ -28,12 +28,12 @@ public final class FolderRefusedException extends IOException {
     private final Reason reason;
 
     FolderRefusedException(Reason reason, Path folder, String why) {
-        super("data folder " + folder + " " + why);
+        super("data directory " + folder + " " + why);
         this.reason = reason;
     }
 
     FolderRefusedException(Reason reason, Path folder, String why, Throwable cause) {
-        super("data folder " + folder + " " + why, cause);
+        super("data directory " + folder + " " + why, cause);
         this.reason = reason;
     }
 

@@ -93,8 +93,8 @@ final class NativeCode {
                 new IOException(
                         "neither it nor "
                                 + System.getProperty("java.io.tmpdir")
-                                + " lets LMDB's native code run (noexec, read-only, full);"
-                                + " COTERIE_JAVA_OPTS=-Djava.io.tmpdir=DIR names another place for it",
+                                + " can run LMDB's native code (noexec, read-only or full); choose"
+                                + " another directory with COTERIE_JAVA_OPTS=-Djava.io.tmpdir=DIR",
                         within);
         nowhere.addSuppressed(temporary);
         return nowhere;

@@ -48,7 +48,7 @@ final class DataFolderTest {
         assertThatThrownBy(opening)
                 .isInstanceOfSatisfying(
                         FolderRefusedException.class, e -> assertThat(e.reason()).isEqualTo(reason))
-                .hasMessageStartingWith("data folder " + path())
+                .hasMessageStartingWith("data directory " + path())
                 .hasMessageContaining(why);
     }
 
@@ -102,7 +102,10 @@ final class DataFolderTest {
         assertRefused(
                 () -> open(other, N1, SETTINGS),
                 Reason.OTHER_CLUSTER,
-                "belongs to the cluster " + CLUSTER + ", and this node to the cluster " + other);
+                "belongs to the cluster "
+                        + CLUSTER
+                        + ", but this node belongs to the cluster "
+                        + other);
     }
 
     @Test
@@ -111,7 +114,7 @@ final class DataFolderTest {
         assertRefused(
                 () -> open(CLUSTER, N2, SETTINGS),
                 Reason.OTHER_NODE,
-                "belongs to the node n1, and this node is n2");
+                "belongs to the node n1, but this node is n2");
     }
 
     @Test
@@ -138,7 +141,7 @@ final class DataFolderTest {
         assertRefused(
                 () -> open(CLUSTER, N1, SETTINGS),
                 Reason.NEWER_FORMAT,
-                "has format 4, which is newer than this program");
+                "has format 4, but this version supports only formats up to");
     }
 
     @Test
@@ -153,7 +156,7 @@ final class DataFolderTest {
             assertRefused(
                     () -> open(CLUSTER, N1, SETTINGS),
                     Reason.DAMAGED,
-                    "is damaged: its file coterie.folder");
+                    "is corrupt: its file coterie.folder");
         }
         Files.write(file, bytes);
         make();
@@ -165,7 +168,7 @@ final class DataFolderTest {
         Path file = path().resolve(FolderLabel.FILE_NAME);
         byte[] bytes = Files.readAllBytes(file);
         Files.write(file, Arrays.copyOf(bytes, bytes.length / 2));
-        assertRefused(() -> open(CLUSTER, N1, SETTINGS), Reason.DAMAGED, "is damaged");
+        assertRefused(() -> open(CLUSTER, N1, SETTINGS), Reason.DAMAGED, "is corrupt");
     }
 
     @Test
