@@ -1,4 +1,4 @@
-# For Prometheus' rule_files. The job that scrapes the nodes is to be named coterie.
+# For Prometheus' rule_files. The job that scrapes the nodes must be named coterie.
 groups:
   - name: coterie
     rules:
@@ -7,92 +7,92 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} takes no requests. /health/ready says why."
+          summary: "{{ $labels.instance }} accepts no requests. /health/ready gives the reason."
       - alert: CoterieMemberUnreachable
         expr: coterie_peers_unreachable > 0
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} cannot reach a member. 'coterie status' says which: bring it back, or replace it."
+          summary: "{{ $labels.instance }} cannot reach a member. 'coterie status' names it: restart it, or replace it."
       - alert: CoterieChangeStuck
         expr: coterie_change_waits_for > 0
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} sees a change of the ring wait for a member that is down. Bring it back, or cancel the change."
+          summary: "{{ $labels.instance }} reports a ring change that is blocked by an unreachable member. Restart the member, or cancel the change."
       - alert: CoterieHintsOld
         expr: coterie_hints_oldest_age_seconds > 600
         for: 1m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} has kept writes for {{ $labels.target }} for 10 minutes. See whether that runs, and has room."
+          summary: "{{ $labels.instance }} has held hints for {{ $labels.target }} for 10 minutes. Check that the target is running and has disk space."
       - alert: CoterieRequestsFail
         expr: sum without (method) (rate(coterie_http_requests_seconds_count{status="5xx"}[5m])) > 0
         for: 10m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} fails requests. The problem's code says why: no quorum, no lease, a full disk, or a fault."
+          summary: "{{ $labels.instance }} returns 5xx responses. The problem code gives the reason: no quorum, no lease, a full disk, or an internal error."
       - alert: CoterieOverloaded
         expr: rate(coterie_http_overloaded_total[5m]) > 0
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} refuses requests with 429. Add nodes, or raise the limit that the problem names."
+          summary: "{{ $labels.instance }} rejects requests with 429. Add nodes, or raise the limit that the problem names."
       - alert: CoterieDiskFull
         expr: coterie_storage_full_shards > 0
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} refuses writes. Make its disk larger, or delete values."
+          summary: "{{ $labels.instance }} rejects writes. Enlarge its disk, or delete values."
       - alert: CoterieShardStopped
         expr: coterie_storage_stopped_shards > 0
         labels: {severity: page}
         annotations:
-          summary: "The disk of {{ $labels.instance }} has failed. Look after it, then restart the node."
+          summary: "The disk of {{ $labels.instance }} has failed. Check it, then restart the node."
       - alert: CoterieRecordsDamaged
         expr: increase(coterie_storage_damaged_records_total[1h]) > 0
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} has read damaged records. It repairs them; replace its disk."
+          summary: "{{ $labels.instance }} has read corrupt records. It repairs them; replace its disk."
       - alert: CoterieReplicasDiverged
         expr: increase(coterie_storage_diverged_updates_total[1h]) > 0 or increase(coterie_events_total{event="replicas-diverged"}[1h]) > 0
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} met two values for the same write. Keep the data folders, and report it."
+          summary: "{{ $labels.instance }} found two values for the same write. Keep the data directories, and report a bug."
       - alert: CoterieFolderRolledBack
         expr: coterie_events_total{event="folder-rolled-back"} > 0 and on (instance) process_uptime_seconds < 3600
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} started on an old copy of its folder. Nothing is to be done if you put it there."
+          summary: "{{ $labels.instance }} started from an old copy of its data directory. No action is needed if you restored it on purpose."
       - alert: CoterieUnverified
         expr: coterie_unverified_partitions > 0
         for: 1h
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} has replicas that may differ. See that the members reach each other."
+          summary: "{{ $labels.instance }} has replicas that may differ. Check that the members can reach each other."
       - alert: CoterieStrongKeysAtRisk
         expr: coterie_strong_lost_partitions + coterie_strong_unrepaired_keys > 0
         for: 15m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} has strong keys with too few sound replicas. See docs/operating.md."
+          summary: "{{ $labels.instance }} has strong keys with too few healthy replicas. See docs/operating.md."
       - alert: CoteriePeerRefused
         expr: increase(coterie_peer_refused_handshakes_total[10m]) > 0
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} has refused a peer. Its log says who."
+          summary: "{{ $labels.instance }} has rejected a peer. Its log has the details."
       - alert: CoterieWrongTokens
         expr: rate(coterie_http_wrong_tokens_total[5m]) > 0.1
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} receives wrong tokens. A client has an old one, or somebody guesses."
+          summary: "{{ $labels.instance }} receives invalid access tokens. A client has a revoked token, or somebody is guessing."
       - alert: CoterieCertificateEnds
         expr: (coterie_certificate_expiry_timestamp_seconds > 0) - time() < 7 * 86400
         for: 1h
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} has a certificate that ends within a week. Replace its files."
+          summary: "{{ $labels.instance }} has a certificate that expires within a week. Replace its files."
       - alert: CoterieBackupOld
         expr: time() - max_over_time(coterie_backup_last_timestamp_seconds[2d]) > 86400
         for: 1d

@@ -66,9 +66,10 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         description = {
             ToolCommands.BENCH_SUMMARY,
-            "Latencies are of the requests that succeeded. A read may find siblings; a 404 is a failure unless"
-                    + " --no-load is given; every other answer but 2xx is one. 'server µs' and 'client µs' are"
-                    + " processor time per successful operation, of all nodes together and of the generator."
+            "Latencies are those of successful requests. A read may return siblings. A 404 is a"
+                    + " failure unless --no-load is given, and so is any other response except 2xx."
+                    + " 'server µs' is the CPU time of all nodes per successful operation, and 'client"
+                    + " µs' that of the load generator."
         },
         footer = "coterie bench --dev --seconds 5")
 public final class BenchCommand implements Subcommand {
@@ -89,15 +90,15 @@ public final class BenchCommand implements Subcommand {
             defaultValue = "true",
             fallbackValue = "true",
             description =
-                    "Give every key a value first, where it has none of the right length yet (the default);"
-                            + " --no-load leaves the keys as they are.")
+                    "First write every key that has no value of the right length (the default);"
+                            + " --no-load skips this.")
     private boolean load;
 
     @Option(
             names = "--bare",
             description =
-                    "Also measure a Vert.x HTTP server that answers every read with the same bytes, in a process"
-                            + " of its own; it comes first, so that ratios are to it.")
+                    "Also measure a Vert.x server, in its own process, that returns the same bytes"
+                            + " for every read. Ratios are then relative to it.")
     private boolean bare;
 
     @Option(
@@ -106,13 +107,13 @@ public final class BenchCommand implements Subcommand {
             description = "Event loops of the bare server. Default: the number of cores.")
     private int bareEventLoops = Runtime.getRuntime().availableProcessors();
 
-    @Option(names = "--bare-only", description = "Measure the bare server alone.")
+    @Option(names = "--bare-only", description = "Measure only the bare server.")
     private boolean bareOnly;
 
     @Option(
             names = "--dev",
             description =
-                    "Measure a cluster of its own, ./coterie dev, which must find its usual ports free.")
+                    "Start and measure a ./coterie dev cluster; its usual ports must be free.")
     private boolean dev;
 
     @Option(
@@ -120,14 +121,14 @@ public final class BenchCommand implements Subcommand {
             split = ",",
             paramLabel = "WORD",
             defaultValue = "./coterie",
-            description = "The command that runs Coterie for --dev, its words separated by commas.")
+            description = "The command that runs Coterie for --dev, with commas between its words.")
     private List<String> launcher = List.of();
 
     @Option(
             names = "--name",
             paramLabel = "NAME",
             defaultValue = "load",
-            description = "Of the files in --output. Default: ${DEFAULT-VALUE}.")
+            description = "The base name of the files in --output. Default: ${DEFAULT-VALUE}.")
     private String name = "load";
 
     @Mixin private final TableOptions tables = new TableOptions();

@@ -26,6 +26,9 @@ class LinksTest {
     private static final Pattern DOCS_PATH =
             Pattern.compile("(?<![\\w./-])docs/[\\w./-]*\\w(#[\\w-]+)?");
 
+    /** Created by {@code bench report}, and not committed. */
+    private static final String REPORT_OUTPUT = "docs/benchmarks";
+
     private static final Pattern TEST_NAME = Pattern.compile("`([A-Z]\\w*Test)`");
 
     private static final List<Page> PAGES = Page.all();
@@ -55,7 +58,8 @@ class LinksTest {
         for (Path file : files) {
             Matcher named = DOCS_PATH.matcher(Files.readString(file));
             while (named.find()) {
-                if (!leadsSomewhere(Repository.ROOT.resolve("README.md"), named.group())) {
+                if (!named.group().equals(REPORT_OUTPUT)
+                        && !leadsSomewhere(Repository.ROOT.resolve("README.md"), named.group())) {
                     broken.add(Repository.ROOT.relativize(file) + ": " + named.group());
                 }
             }

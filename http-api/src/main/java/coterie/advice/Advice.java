@@ -12,13 +12,15 @@ import org.jspecify.annotations.Nullable;
  * @param samples how many writes it rests on
  * @param settings empty while the samples are fewer than {@code samplesNeeded}
  * @param cheapest null where there are no settings
+ * @param warning null unless the cheapest setting tolerates fewer failures than one in use
  */
 public record Advice(
         Wish wish,
         int samples,
         int samplesNeeded,
         List<Setting> settings,
-        @Nullable Setting cheapest) {
+        @Nullable Setting cheapest,
+        @Nullable String warning) {
 
     static final int LEAST_SAMPLES = 100;
 
@@ -56,7 +58,7 @@ public record Advice(
     public record Check(double predictedPercent, double sampledPercent, int samples) {}
 
     /** The same samples give the same advice. */
-    public static Advice of(Wish wish, List<Sample> all) {
+    public static Advice of(Wish wish, List<Sample> all, List<Tolerance> inUse) {
         List<Sample> samples =
                 all.stream()
                         .filter(one -> one.stored().size() > 1 && one.read().size() > 1)
@@ -70,7 +72,11 @@ public record Advice(
                                 Comparator.<Setting>comparingDouble(setting -> cost(setting, wish))
                                         .thenComparingInt(setting -> setting.r() + setting.w()))
                         .orElse(null);
-        return new Advice(wish, samples.size(), LEAST_SAMPLES, settings, cheapest);
+        String warning =
+                cheapest == null
+                        ? null
+                        : new Tolerance(wish.n(), cheapest.r(), cheapest.w()).warning(inUse);
+        return new Advice(wish, samples.size(), LEAST_SAMPLES, settings, cheapest, warning);
     }
 
     private static List<Setting> settings(Wish wish, List<Sample> samples) {

@@ -8,10 +8,11 @@ import picocli.CommandLine.Option;
 @Command(
         name = "accept-loss",
         description = {
-            "Lets strong keys that have lost most of their replicas FOR GOOD go on from what is left.",
-            "Their last writes may be gone, and their locks may give a token twice. Other keys are "
-                    + "not touched. Every member has to run, if need be with an empty folder, or "
-                    + "be under removal."
+            "Resumes strong keys after most replicas are PERMANENTLY lost.",
+            "These keys continue from the newest remaining copy. Their last writes may be lost, and"
+                    + " their locks may issue a fencing token twice. Other keys are not affected. Every"
+                    + " member must be running, with an empty data directory if necessary, or be in the"
+                    + " process of removal."
         },
         footer = "coterie accept-loss --epoch 7",
         mixinStandardHelpOptions = true)
@@ -23,7 +24,7 @@ final class AcceptLossCommand implements Subcommand {
             names = "--epoch",
             required = true,
             paramLabel = "EPOCH",
-            description = "the epoch that 'status' printed along with the loss")
+            description = "the epoch that 'status' printed when it reported the loss")
     private long epoch;
 
     @Override
@@ -32,7 +33,7 @@ final class AcceptLossCommand implements Subcommand {
                 .request("POST", "/v1/cluster/accept-loss?epoch=" + epoch, Map.of(), new byte[0])
                 .successful();
         try (Console console = new Console()) {
-            console.line("accepted; 'status' shows when no partition is left to learn");
+            console.line("accepted; 'status' shows the partitions that remain to be fetched");
         }
         return 0;
     }

@@ -8,8 +8,8 @@ import picocli.CommandLine.Option;
 @Command(
         name = "advise",
         description = {
-            "Predicts stale reads and p99 for each R and W, from writes that the cluster has sampled.",
-            "Names the cheapest setting that is fresh enough."
+            "Predicts stale reads and p99 latency for each R and W.",
+            "It uses writes that the cluster has sampled, and names the fastest setting that is fresh enough."
         },
         footer = "coterie advise --fresh 99.5 --after 10ms",
         mixinStandardHelpOptions = true)
@@ -18,22 +18,26 @@ final class AdviseCommand extends DocumentCommand {
     @Option(
             names = "--fresh",
             paramLabel = "PERCENT",
-            description = "of the reads shall see the last write (default: 99)")
+            description = "the percentage of reads that must see the latest write (default: 99)")
     private @Nullable String fresh;
 
     @Option(
             names = "--after",
             paramLabel = "TIME",
-            description = "when they begin so long after it was acknowledged (default: 0ms)")
+            description =
+                    "the time between a write's acknowledgement and those reads (default: 0ms)")
     private @Nullable String after;
 
     @Option(
             names = "--reads",
             paramLabel = "PERCENT",
-            description = "of all requests are reads (default: 50)")
+            description = "the percentage of requests that are reads (default: 50)")
     private @Nullable String reads;
 
-    @Option(names = "--n", paramLabel = "N", description = "replicas of a key (default: 3)")
+    @Option(
+            names = "--n",
+            paramLabel = "N",
+            description = "the number of replicas of a key (default: 3)")
     private @Nullable String n;
 
     AdviseCommand() {
@@ -68,21 +72,20 @@ final class AdviseCommand extends DocumentCommand {
         JsonNode wish = advice.path("wish");
         console.line(
                 ("R=%s W=%s is the cheapest of N=%s with %s %% of the reads fresh %s ms after a write,"
-                                + " by %s sampled writes")
-                        .formatted(
-                                cheapest.path("r"),
-                                cheapest.path("w"),
-                                wish.path("n"),
-                                wish.path("freshPercent")
-                                        .decimalValue()
-                                        .stripTrailingZeros()
-                                        .toPlainString(),
-                                wish.path("afterMillis"),
-                                advice.path("samples")));
-        if (wish.path("n").equals(cheapest.path("r"))
-                || wish.path("n").equals(cheapest.path("w"))) {
-            console.line("it waits for every replica, so one that is slow or dead holds it up");
-        }
+                                        + " by %s sampled writes")
+                                .formatted(
+                                        cheapest.path("r"),
+                                        cheapest.path("w"),
+                                        wish.path("n"),
+                                        wish.path("freshPercent")
+                                                .decimalValue()
+                                                .stripTrailingZeros()
+                                                .toPlainString(),
+                                        wish.path("afterMillis"),
+                                        advice.path("samples"))
+                        + (advice.hasNonNull("warning")
+                                ? "; but " + advice.get("warning").asText()
+                                : ""));
         console.line("");
         Table table =
                 new Table(

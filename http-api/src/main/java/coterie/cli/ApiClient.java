@@ -57,8 +57,7 @@ final class ApiClient {
     /** The same for a member, by its {@code HOST:PORT}. */
     ApiClient at(String address) {
         if (address.isEmpty()) {
-            throw new ProblemException(
-                    "unreachable: a member has never said where it serves clients");
+            throw new ProblemException("unreachable: a member has not announced its HTTP address");
         }
         return new ApiClient(client.at(address));
     }

@@ -18,8 +18,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "backup",
         description = {
-            "Copies the data of the node at --url into a file, while it serves.",
-            "The file appears only once it is whole and has been read again."
+            "Copies the data of a running node to a file.",
+            "It backs up the node at --url. The file appears only after it is complete and verified."
         },
         footer = "coterie backup n1.zip --url http://127.0.0.1:8101",
         mixinStandardHelpOptions = true)
@@ -27,9 +27,7 @@ final class BackupCommand implements Subcommand {
 
     @Mixin private final ClientOptions client = new ClientOptions();
 
-    @Parameters(
-            paramLabel = "FILE",
-            description = "where the backup goes; one that is there is replaced")
+    @Parameters(paramLabel = "FILE", description = "the backup file; an existing file is replaced")
     private Path file = Path.of("");
 
     @Override
@@ -61,7 +59,7 @@ final class BackupCommand implements Subcommand {
             return 0;
         } catch (IOException e) {
             throw new ProblemException(
-                    "backup-failed: " + file + " stays as it was: " + FileProblem.reason(e));
+                    "backup-failed: " + file + " was not changed: " + FileProblem.reason(e));
         } finally {
             Files.deleteIfExists(part);
         }

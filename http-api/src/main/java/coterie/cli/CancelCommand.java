@@ -6,9 +6,9 @@ import picocli.CommandLine.Command;
 @Command(
         name = "cancel",
         description = {
-            "Undoes the change of the ring that is under way.",
-            "The last step of a change cannot be undone. A node that was joining is then no "
-                    + "member, and its id is never given again."
+            "Cancels the ring change in progress.",
+            "The last step of a change cannot be cancelled. A node that was joining is removed, and"
+                    + " its id cannot be reused."
         },
         footer = "coterie cancel --wait",
         mixinStandardHelpOptions = true)

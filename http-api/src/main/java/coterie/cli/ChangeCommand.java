@@ -17,21 +17,19 @@ abstract class ChangeCommand implements Subcommand {
 
     @Mixin private final ClientOptions client = new ClientOptions();
 
-    @Option(names = "--dry-run", description = "print what would move, and change nothing")
+    @Option(names = "--dry-run", description = "print the plan without changing anything")
     private boolean dryRun;
 
-    @Option(
-            names = "--wait",
-            description = "show the progress, and return when the change has ended")
+    @Option(names = "--wait", description = "show progress until the change has finished")
     private boolean wait;
 
-    @Option(names = "--json", description = "print the answer as JSON")
+    @Option(names = "--json", description = "print the response as JSON")
     private boolean json;
 
     @Option(
             names = "--timeout-ms",
             paramLabel = "MS",
-            description = "give up if the voters have not agreed after this time: 1 to 60000")
+            description = "the timeout for the voters to agree, in milliseconds: 1 to 60000")
     private @Nullable String timeoutMs;
 
     /**

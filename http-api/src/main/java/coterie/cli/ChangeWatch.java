@@ -145,7 +145,7 @@ final class ChangeWatch {
             Thread.sleep(PAUSE_MILLIS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted while the change went on", e);
+            throw new IllegalStateException("interrupted; the ring change continues", e);
         }
     }
 }

@@ -37,7 +37,7 @@ final class ClientOptions {
             names = "--url",
             paramLabel = "URL",
             description =
-                    "the address of any node, or of several with commas between them (default: $COTERIE_URL, or "
+                    "the URL of any node, or a comma-separated list (default: $COTERIE_URL, or "
                             + DEFAULT_URL
                             + ")")
     private @Nullable String url;
@@ -45,20 +45,25 @@ final class ClientOptions {
     @Option(
             names = "--token-file",
             paramLabel = "FILE",
-            description = "a file with the token (default: the token in $COTERIE_TOKEN)")
+            description =
+                    "a file that contains the access token (default: the token in $COTERIE_TOKEN)")
     private @Nullable Path tokenFile;
 
     @Option(
             names = "--ca",
             paramLabel = "FILE",
             description =
-                    "the authorities to trust for https, in PEM (default: $COTERIE_CA, or the system's)")
+                    "the CA certificates to trust for https, in PEM (default: $COTERIE_CA, or the"
+                            + " system's)")
     private @Nullable Path ca;
 
     @Option(names = "--cert", paramLabel = "FILE", description = "a client certificate, in PEM")
     private @Nullable Path cert;
 
-    @Option(names = "--cert-key", paramLabel = "FILE", description = "its private key, in PEM")
+    @Option(
+            names = "--cert-key",
+            paramLabel = "FILE",
+            description = "the private key of the client certificate, in PEM")
     private @Nullable Path certKey;
 
     ApiClient client() {
@@ -91,7 +96,7 @@ final class ClientOptions {
             keys = read(certKey, file -> Pem.keys(chain, file)).getKeyManagers();
         } else if (cert != null || certKey != null) {
             throw new ParameterException(
-                    command.commandLine(), "--cert and --cert-key need each other");
+                    command.commandLine(), "--cert and --cert-key must be given together");
         }
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(
@@ -144,34 +149,36 @@ final class ClientOptions {
         @Option(
                 names = "--n",
                 paramLabel = "N",
-                description = "how many replicas the key has (default: the bucket's n)")
+                description = "the number of replicas of the key (default: the bucket's n)")
         private @Nullable String n;
 
         @Option(
                 names = "--quorum",
                 paramLabel = "KIND",
                 description =
-                        "strict: only the key's own replicas count; sloppy: others may stand in for them "
-                                + "(default: the bucket's)")
+                        "strict: only primaries count; sloppy: fallback nodes count too (default:"
+                                + " the bucket's quorum)")
         private @Nullable String quorum;
 
         @Option(
                 names = "--context",
                 paramLabel = "CONTEXT",
                 description =
-                        "the context of an earlier answer: a read returns nothing older, and a write "
-                                + "replaces what that answer held")
+                        "the context of an earlier response: a read returns nothing older, and a"
+                                + " write replaces the values of that response")
         private @Nullable String context;
 
         @Option(
                 names = "--timeout-ms",
                 paramLabel = "MS",
-                description = "give up after this time: 1 to 60000 (default: 5000)")
+                description = "the request timeout in milliseconds: 1 to 60000 (default: 5000)")
         private @Nullable String timeoutMs;
 
         @Option(
                 names = "--session",
-                description = "see all that was read or written with --session before, on any node")
+                description =
+                        "use session consistency: see everything that was read or written with"
+                                + " --session before")
         private boolean session;
 
         private Map<String, String> headers() {
@@ -212,8 +219,8 @@ final class ClientOptions {
                 names = "--r",
                 paramLabel = "R",
                 description =
-                        "how many replicas must answer: a number, one, quorum or all (default: the "
-                                + "bucket's r)")
+                        "the number of replicas that must respond: a number, one, quorum or all"
+                                + " (default: the bucket's r)")
         private @Nullable String r;
 
         /** How many replies were asked for, or null. */
@@ -229,8 +236,8 @@ final class ClientOptions {
                 names = "--w",
                 paramLabel = "W",
                 description =
-                        "how many replicas must store it: a number, one, quorum or all (default: the "
-                                + "bucket's w)")
+                        "the number of replicas that must store the write: a number, one, quorum or"
+                                + " all (default: the bucket's w)")
         private @Nullable String w;
     }
 }

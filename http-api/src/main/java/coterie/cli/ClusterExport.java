@@ -68,7 +68,7 @@ record ClusterExport(
             // It is refused below, like one that is JSON and makes no sense.
         }
         throw new ProblemException(
-                "bad-request: " + index + " is no index that export-all has written");
+                "bad-request: " + index + " is not an index written by export-all");
     }
 
     private boolean isSound() {
@@ -100,7 +100,9 @@ record ClusterExport(
         for (int look = 1; !any.at(address).cluster().equals(any.cluster()); look++) {
             if (look == MOST_LOOKS) {
                 throw new ProblemException(
-                        "not-exported: from here, " + address + " leads to another cluster");
+                        "not-exported: from this machine, "
+                                + address
+                                + " belongs to another cluster");
             }
             Thread.sleep(PAUSE_MILLIS);
         }

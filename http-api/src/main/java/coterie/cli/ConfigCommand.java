@@ -9,14 +9,14 @@ import picocli.CommandLine.Mixin;
 
 @Command(
         name = "config",
-        description = "Checks or prints a node's settings, without starting it.",
+        description = "Checks or prints a node's settings without starting it.",
         footer = "coterie config check --config node.yaml",
         mixinStandardHelpOptions = true)
 final class ConfigCommand {
 
     @Command(
             name = "check",
-            description = "Lists every mistake in the settings that 'serve' would be given.",
+            description = "Lists every error in the settings that 'serve' would use.",
             footer = "coterie config check --config node.yaml",
             mixinStandardHelpOptions = true,
             abbreviateSynopsis = true,
@@ -36,7 +36,7 @@ final class ConfigCommand {
     @Command(
             name = "print",
             description =
-                    "Prints the settings that 'serve' would go by as YAML, each with where it comes from.",
+                    "Prints the settings that 'serve' would use as YAML, with the source of each.",
             footer = "coterie config print --config node.yaml",
             mixinStandardHelpOptions = true,
             abbreviateSynopsis = true,

@@ -39,7 +39,7 @@ final class Console implements AutoCloseable {
     static void check() {
         if (System.out.checkError()) {
             throw new ProblemException(
-                    "output-failed: standard output takes no more: the disk is full, or who read it has gone");
+                    "output-failed: cannot write to standard output: the disk is full or the pipe is closed");
         }
     }
 

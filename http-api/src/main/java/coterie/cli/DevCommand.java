@@ -31,8 +31,8 @@ import picocli.CommandLine.Spec;
         name = "dev",
         description = {
             "Runs a whole cluster in one process, for development.",
-            "Its nodes n1, n2, … listen on 127.0.0.1 only.",
-            "While it runs, it takes commands on standard input: kill n2, start n2, status, quit."
+            "The nodes n1, n2, … listen on 127.0.0.1 only.",
+            "It reads these commands from standard input: kill NODE, start NODE, status, quit."
         },
         footer = "coterie dev --nodes 3 --data cluster",
         mixinStandardHelpOptions = true,
@@ -47,22 +47,26 @@ final class DevCommand implements Subcommand {
     @SuppressWarnings("NullAway.Init") // picocli sets it
     private CommandSpec command;
 
-    @Option(names = "--nodes", paramLabel = "COUNT", description = "how many nodes (default: 3)")
+    @Option(
+            names = "--nodes",
+            paramLabel = "COUNT",
+            description = "the number of nodes (default: 3)")
     private int nodes = 3;
 
     @Option(
             names = "--http-port",
             paramLabel = "PORT",
             description =
-                    "the port where the first node serves clients; the others use the ports after "
-                            + "it; 0 takes any that are free (default: 8101)")
+                    "the HTTP port of the first node; the other nodes use the following ports; 0"
+                            + " picks free ports (default: 8101)")
     private int httpPort = 8101;
 
     @Option(
             names = "--data",
             paramLabel = "DIR",
             description =
-                    "keep the data in this folder (default: a temporary one, removed at the end)")
+                    "keep the data in this directory (default: a temporary directory that is"
+                            + " deleted on exit)")
     private @Nullable Path data;
 
     @Mixin private final NodeOptions options = new NodeOptions();
@@ -78,9 +82,8 @@ final class DevCommand implements Subcommand {
                     command.commandLine(),
                     "--http-port '"
                             + httpPort
-                            + "' does not leave a port up to "
-                            + MAX_PORT
-                            + " for each node");
+                            + "' does not leave a port for each node; the highest port is "
+                            + MAX_PORT);
         }
         SettingSources sources = options.sources();
         if (!sources.has(Setting.LOCAL_HOSTS)) {
@@ -92,7 +95,9 @@ final class DevCommand implements Subcommand {
         Path folder = given != null ? given : temporary();
         if (given == null) {
             System.err.println(
-                    "coterie: data in the temporary folder " + folder + ", which goes at the end");
+                    "coterie: data is in the temporary directory "
+                            + folder
+                            + ", which is deleted on exit");
         }
         LocalCluster cluster =
                 new LocalCluster(nodes, httpPort, folder, settings, NodeProcess.host());
@@ -124,9 +129,9 @@ final class DevCommand implements Subcommand {
         } catch (IOException e) {
             throw new ParameterException(
                     command.commandLine(),
-                    "there is no place for a temporary folder ("
+                    "cannot create a temporary directory ("
                             + FileProblem.reason(e)
-                            + "): say with --data where the data are to go",
+                            + "): choose a directory with --data",
                     e);
         }
     }
@@ -164,7 +169,7 @@ final class DevCommand implements Subcommand {
         if (words[0].equals("status") && words.length == 1) {
             status(cluster).forEach(System.out::println);
         } else if (ofNode && node == null) {
-            System.out.println("which node? one of " + cluster.nodes());
+            System.out.println("name one of the nodes " + cluster.nodes());
         } else if (words[0].equals("kill") && node != null) {
             kill(node, cluster);
         } else if (words[0].equals("start") && node != null) {
@@ -177,7 +182,7 @@ final class DevCommand implements Subcommand {
 
     private static void kill(NodeId node, LocalCluster cluster) {
         if (cluster.running(node) == null) {
-            System.out.println(node + " does not run");
+            System.out.println(node + " is not running");
         } else {
             cluster.kill(node);
             System.out.println("killed " + node);
@@ -186,7 +191,7 @@ final class DevCommand implements Subcommand {
 
     private static void start(NodeId node, LocalCluster cluster) throws InterruptedException {
         if (cluster.running(node) != null) {
-            System.out.println(node + " runs already");
+            System.out.println(node + " is already running");
             return;
         }
         try {

@@ -9,7 +9,7 @@ abstract class DocumentCommand implements Subcommand {
 
     @Mixin private final ClientOptions client = new ClientOptions();
 
-    @Option(names = "--json", description = "print the answer as JSON")
+    @Option(names = "--json", description = "print the response as JSON")
     private boolean json;
 
     private final String path;

@@ -3,8 +3,8 @@ package coterie.cli;
 /** The exit statuses of all commands. Help shows them from here. */
 enum ExitStatus {
     DONE(0, "success"),
-    FAILED(1, "failure; standard error says why"),
-    USAGE(2, "wrong usage: an unknown option, a bad value, a file that cannot be read"),
+    FAILED(1, "failure; the reason is on standard error"),
+    USAGE(2, "usage error: an unknown option, an invalid value or an unreadable file"),
     NO_MEMBER(3, "the node is no longer a member of its cluster");
 
     private final int code;

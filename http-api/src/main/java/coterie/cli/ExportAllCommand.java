@@ -15,8 +15,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "export-all",
         description = {
-            "Writes all buckets, ordinary and strong, and their properties into a folder.",
-            "Given again after a break, it goes on where it was."
+            "Exports all buckets and their properties to a directory.",
+            "It includes strong keys. After an interruption, run it again to resume."
         },
         footer = "coterie export-all dump",
         mixinStandardHelpOptions = true)
@@ -24,7 +24,9 @@ final class ExportAllCommand implements Subcommand {
 
     @Mixin private final ClientOptions client = new ClientOptions();
 
-    @Parameters(paramLabel = "DIR", description = "the folder, which is made if there is none")
+    @Parameters(
+            paramLabel = "DIR",
+            description = "the target directory, which is created if necessary")
     private Path folder = Path.of("");
 
     @Override
@@ -39,7 +41,7 @@ final class ExportAllCommand implements Subcommand {
             throw new ProblemException(
                     "not-exported: "
                             + folder
-                            + " holds a finished export, or one of another cluster; take another folder");
+                            + " contains a finished export or an export of another cluster; choose another directory");
         }
         for (int part = export.done(); part < export.parts().size(); part++) {
             export(api, export, part);

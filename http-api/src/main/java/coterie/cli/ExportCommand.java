@@ -21,7 +21,7 @@ import picocli.CommandLine.Mixin;
         name = "export",
         description = {
             "Prints all keys of a bucket with their values.",
-            "Each key is one line, a JSON document. 'import' reads them back."
+            "Each key is one line of JSON. 'import' reads this format."
         },
         footer = "coterie export cities >cities.jsonl",
         mixinStandardHelpOptions = true)

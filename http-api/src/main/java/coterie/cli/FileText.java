@@ -42,9 +42,9 @@ final class FileText {
     private static final Map<String, String> OTHER_FILES =
             Map.of(
                     "504b0304", "a ZIP archive or a workbook",
-                    "28b52ffd", "packed by zstd",
-                    "fd377a58", "packed by xz",
-                    "425a6839", "packed by bzip2");
+                    "28b52ffd", "compressed with zstd",
+                    "fd377a58", "compressed with xz",
+                    "425a6839", "compressed with bzip2");
 
     private final InputStream in;
     private final CharsetDecoder decoder;
@@ -87,7 +87,7 @@ final class FileText {
         }
         String other = OTHER_FILES.get(HexFormat.of().formatHex(start));
         if (other != null) {
-            throw new CharConversionException("the file is no text, but " + other);
+            throw new CharConversionException("the file is not text; it is " + other);
         }
         this.in = plain;
         this.decoder =
@@ -247,8 +247,7 @@ final class FileText {
                             + place.line()
                             + " begins a record of more than "
                             + mostBytes
-                            + " bytes, which is all that there is memory for;"
-                            + " with COTERIE_JAVA_OPTS=-Xmx1g there is more");
+                            + " bytes, which does not fit in memory; allow more with COTERIE_JAVA_OPTS=-Xmx1g");
         }
         while (true) {
             chars.clear();
@@ -312,8 +311,7 @@ final class FileText {
         Place here = place(to - from);
         if (hasNul) {
             return new CharConversionException(
-                    here
-                            + ": a NUL character, which no text has; the file is damaged or something else");
+                    here + ": a NUL character; the file is corrupt or is not text");
         }
         byte[] offender = new byte[Math.min(result.length(), raw.remaining())];
         raw.get(raw.position(), offender);
@@ -322,10 +320,10 @@ final class FileText {
                 here
                         + ": the bytes "
                         + HexFormat.ofDelimiter(" ").withUpperCase().formatHex(offender)
-                        + " are no "
+                        + " are not valid "
                         + decoder.charset()
                         + "; the file seems to be in "
-                        + (seeming == null ? "an encoding that is not known here" : seeming)
+                        + (seeming == null ? "an unknown encoding" : seeming)
                         + ", and must be saved as UTF-8 first");
     }
 

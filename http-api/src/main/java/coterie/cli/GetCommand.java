@@ -10,8 +10,7 @@ import picocli.CommandLine.Option;
         name = "get",
         description = {
             "Prints the value of a key.",
-            "Where concurrent writes have left several values (siblings), it prints the "
-                    + "object document with all of them."
+            "If concurrent writes have left several values (siblings), it prints the object document with all of them."
         },
         footer = "coterie get cities zurich",
         mixinStandardHelpOptions = true)
@@ -26,10 +25,10 @@ final class GetCommand implements Subcommand {
     @Option(
             names = "--replica",
             paramLabel = "ID",
-            description = "print what this member holds, and ask no other")
+            description = "print only what this member stores")
     private @Nullable String replica;
 
-    @Option(names = "--json", description = "print the object document, even of a single value")
+    @Option(names = "--json", description = "print the object document, even for a single value")
     private boolean json;
 
     @Mixin private final StrongOptions strong = new StrongOptions();

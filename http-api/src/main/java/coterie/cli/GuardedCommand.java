@@ -19,7 +19,7 @@ final class GuardedCommand {
     private final HeldLock lock;
     private final Set<ProcessHandle> terminated = new LinkedHashSet<>();
     private final AtomicBoolean isToEnd;
-    private volatile String trouble = "no renewal has succeeded in time";
+    private volatile String trouble = "no renewal succeeded in time";
 
     private GuardedCommand(Process process, HeldLock lock, AtomicBoolean isToEnd) {
         this.isToEnd = isToEnd;
@@ -108,7 +108,8 @@ final class GuardedCommand {
     private void terminate(boolean isLost) {
         if (terminated.isEmpty()) {
             if (isLost) {
-                System.err.println("lost: the lock is lost, and the command ended: " + trouble);
+                System.err.println(
+                        "lost: the lock was lost, and the command was terminated: " + trouble);
             }
             handles().forEach(terminated::add);
             terminated.forEach(ProcessHandle::destroy);
@@ -134,7 +135,8 @@ final class GuardedCommand {
         try {
             lock.release();
         } catch (ProblemException | UnreachableException e) {
-            System.err.println("coterie: the lock is left to run out: " + e.getMessage());
+            System.err.println(
+                    "coterie: the lock was not released and will expire: " + e.getMessage());
         }
     }
 }

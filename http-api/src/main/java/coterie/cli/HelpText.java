@@ -1,5 +1,7 @@
 package coterie.cli;
 
+import static picocli.CommandLine.Model.UsageMessageSpec.SECTION_KEY_COMMAND_LIST;
+import static picocli.CommandLine.Model.UsageMessageSpec.SECTION_KEY_COMMAND_LIST_HEADING;
 import static picocli.CommandLine.Model.UsageMessageSpec.SECTION_KEY_EXIT_CODE_LIST;
 import static picocli.CommandLine.Model.UsageMessageSpec.SECTION_KEY_EXIT_CODE_LIST_HEADING;
 
@@ -7,16 +9,75 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** What the help of every command ends with: its example, which is its footer, and its statuses. */
+/** Lays out help: the groups of commands, and the example and exit statuses of each command. */
 final class HelpText {
 
     private static final List<String> LAST =
             List.of(SECTION_KEY_EXIT_CODE_LIST_HEADING, SECTION_KEY_EXIT_CODE_LIST);
 
+    private static final List<Group> GROUPS =
+            List.of(
+                    new Group("Run nodes", "dev", "serve", "config"),
+                    new Group(
+                            "Read and write data",
+                            "get",
+                            "put",
+                            "delete",
+                            "keys",
+                            "buckets",
+                            "transaction",
+                            "lock"),
+                    new Group(
+                            "Import, export and back up",
+                            "import",
+                            "export",
+                            "import-all",
+                            "export-all",
+                            "backup",
+                            "restore"),
+                    new Group("Monitor a cluster", "status", "top", "ring", "verify", "advise"),
+                    new Group(
+                            "Administer a cluster",
+                            "leave",
+                            "remove",
+                            "replace",
+                            "set",
+                            "cancel",
+                            "token"),
+                    new Group("Recover from permanent loss", "recover", "accept-loss"),
+                    new Group("Measure and simulate", "bench", "simulate", "protocol"),
+                    new Group("Get help", "help", "version"));
+
+    private record Group(String title, List<String> commands) {
+        Group(String title, String... commands) {
+            this(title, List.of(commands));
+        }
+    }
+
     private HelpText() {}
+
+    /** Replaces the flat list of commands in the main help. */
+    static void groupCommands(CommandLine main) {
+        main.getHelpSectionMap().remove(SECTION_KEY_COMMAND_LIST_HEADING);
+        main.getHelpSectionMap().put(SECTION_KEY_COMMAND_LIST, _ -> groups(main));
+    }
+
+    private static String groups(CommandLine main) {
+        StringBuilder text = new StringBuilder();
+        for (Group group : GROUPS) {
+            text.append("%n%s:%n".formatted(group.title()));
+            for (String name : group.commands()) {
+                CommandLine command = Objects.requireNonNull(main.getSubcommands().get(name), name);
+                String summary = command.getCommandSpec().usageMessage().description()[0];
+                text.append("  %-13s%s%n".formatted(name, summary));
+            }
+        }
+        return text.toString();
+    }
 
     /** Completes the help of a command and of all below it. */
     static void complete(CommandLine line) {

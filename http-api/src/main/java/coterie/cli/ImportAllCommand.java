@@ -16,8 +16,9 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "import-all",
         description = {
-            "Stores what 'export-all' wrote: first the buckets' properties, then their keys.",
-            "Given again after a break, it passes over the buckets that are done, and writes no value twice."
+            "Imports a directory that 'export-all' wrote.",
+            "It sets bucket properties first. After an interruption, run it again to resume:"
+                    + " finished buckets are skipped, and no value is written twice."
         },
         footer = "coterie import-all dump",
         mixinStandardHelpOptions = true)
@@ -25,7 +26,7 @@ final class ImportAllCommand implements Subcommand {
 
     @Mixin private final ClientOptions client = new ClientOptions();
 
-    @Parameters(paramLabel = "DIR", description = "the folder")
+    @Parameters(paramLabel = "DIR", description = "the directory that 'export-all' wrote")
     private Path folder = Path.of("");
 
     @Override
@@ -35,7 +36,8 @@ final class ImportAllCommand implements Subcommand {
             throw new ProblemException(
                     "not-imported: "
                             + folder
-                            + " holds no finished export; 'export-all' finishes one");
+                            + " does not contain a finished export; run 'export-all' again to"
+                            + " finish it");
         }
         ApiClient api = client.client();
         export.properties()

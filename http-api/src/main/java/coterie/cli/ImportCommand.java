@@ -21,9 +21,9 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "import",
         description = {
-            "Stores what 'export' printed, other JSON objects, or the rows of a table (CSV).",
-            "A line replaces the value that its key has. A value that is there already is "
-                    + "not written again, so an import that was cut short can be repeated."
+            "Imports an export, JSON objects or CSV rows into a bucket.",
+            "Each record replaces the value of its key. Unchanged values are not rewritten, so an"
+                    + " interrupted import can be repeated."
         },
         footer = "coterie import people people.csv --key-field id",
         mixinStandardHelpOptions = true)
@@ -52,13 +52,13 @@ final class ImportCommand implements Subcommand {
             names = "--key-field",
             paramLabel = "F",
             description =
-                    "the field that holds the key, such as id or _id.$oid; the whole object is the "
-                            + "value. Without it, FILE is what 'export' printed")
+                    "the field that contains the key, such as id or _id.$oid; the whole object is"
+                            + " the value. Without this option, FILE must be the output of 'export'")
     private @Nullable String keyField;
 
     @Option(
             names = "--continue",
-            description = "list lines that are refused and go on, instead of stopping at the first")
+            description = "list rejected lines and continue, instead of stopping at the first")
     private boolean mayGoOn;
 
     @Parameters(index = "0", paramLabel = "BUCKET", description = "the bucket")
@@ -67,7 +67,7 @@ final class ImportCommand implements Subcommand {
     @Parameters(
             index = "1",
             paramLabel = "FILE",
-            description = "JSON or CSV, plain or packed by gzip; - reads standard input")
+            description = "JSON or CSV, plain or compressed with gzip; - reads standard input")
     private String file = "";
 
     private final AtomicLong stored = new AtomicLong();
@@ -156,7 +156,7 @@ final class ImportCommand implements Subcommand {
                 if (!mayGoOn) {
                     throw e;
                 }
-                refused(place, e, "; passed over to the end of line " + records.passOver());
+                refused(place, e, "; skipped to the end of line " + records.passOver());
             }
         }
     }
@@ -220,7 +220,7 @@ final class ImportCommand implements Subcommand {
     }
 
     private ProblemException interrupted() {
-        return new ProblemException("interrupted: not all lines of " + file + " are stored");
+        return new ProblemException("interrupted: not all lines of " + file + " were stored");
     }
 
     private String summary() {

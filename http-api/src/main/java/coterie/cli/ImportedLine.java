@@ -177,7 +177,7 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
             document = ObjectLine.read(held.body(), true);
         } catch (IOException e) {
             throw new ProblemException(
-                    "bad-answer: the node's object document cannot be read: " + e.getMessage());
+                    "bad-answer: cannot parse the node's object document: " + e.getMessage());
         }
         if (document == null || document.siblings().size() != wanted.size()) {
             return false;
@@ -208,7 +208,7 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
                 throw bad("is not JSON", e);
             }
             if (key == null || key.isEmpty()) {
-                throw bad("has no field '" + keyField + "' with a text or a number", null);
+                throw bad("has no field '" + keyField + "' with a string or a number", null);
             }
             return new ImportedLine(
                     number,
@@ -222,7 +222,7 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
             try {
                 return EmbeddedValue.encoded(key, StandardCharsets.UTF_8);
             } catch (CharacterCodingException e) {
-                throw bad("has half a character in its key", e);
+                throw bad("has an unpaired surrogate in its key", e);
             }
         }
 
@@ -234,7 +234,7 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
                 throw bad(String.valueOf(e.getMessage()), e);
             }
             if (document == null) {
-                throw bad("is no object document; for other objects say --key-field", null);
+                throw bad("is not an object document; for other objects use --key-field", null);
             }
             String key = document.key();
             if (key == null) {

@@ -70,14 +70,16 @@ final class JsonRecords implements Records {
         }
         if (first >= 0) {
             boolean isHead = place.line() == 1;
-            String hint = isHead ? "; for a table (CSV) say --key-field" : "";
-            throw notJson(place, "no object begins here" + hint, place);
+            String hint = isHead ? "; for CSV use --key-field" : "";
+            throw notJson(place, "expected an object" + hint, place);
         }
         FileText.Place open = array;
         if (open != null) {
             array = null;
             throw notJson(
-                    open, "the array that begins here has no end: is the file cut short?", open);
+                    open,
+                    "the array that begins here is not closed; the file may be truncated",
+                    open);
         }
         return null;
     }
@@ -93,7 +95,7 @@ final class JsonRecords implements Records {
             // What follows a colon there is advice to programmers.
             String why =
                     e instanceof JsonEOFException
-                            ? "the file ends within it"
+                            ? "the file ends inside the object"
                             : e.getOriginalMessage().replaceFirst(": enable .*", "");
             throw notJson(begin, why, text.place(offset));
         }
@@ -113,7 +115,7 @@ final class JsonRecords implements Records {
                         || next == '{'
                         || next == (array == null ? '[' : ']');
         if (!isRight) {
-            throw notJson(begin, "more follows the object", text.place(end));
+            throw notJson(begin, "unexpected text follows the object", text.place(end));
         }
     }
 

@@ -19,7 +19,10 @@ final class KeyPages {
 
     private static final JsonMapper MAPPER = JsonMapper.builder().build();
 
-    @Option(names = "--prefix", paramLabel = "P", description = "only keys that begin with P")
+    @Option(
+            names = "--prefix",
+            paramLabel = "P",
+            description = "only keys that start with this prefix")
     private @Nullable String prefix;
 
     @Parameters(index = "0", paramLabel = "BUCKET", description = "the bucket")
@@ -82,7 +85,7 @@ final class KeyPages {
         try {
             return MAPPER.readTree(json);
         } catch (IOException e) {
-            throw new UncheckedIOException("the answer is not JSON", e);
+            throw new UncheckedIOException("the response is not JSON", e);
         }
     }
 }

@@ -11,8 +11,8 @@ import picocli.CommandLine.Mixin;
         name = "keys",
         description = {
             "Prints the keys of a bucket, one per line.",
-            "Percent signs, line ends and bytes that are not UTF-8 are printed as %%XX; "
-                    + "'get', 'put' and 'delete' take them so."
+            "Percent signs, line breaks and bytes that are not UTF-8 are printed as %%XX. 'get',"
+                    + " 'put' and 'delete' accept that form."
         },
         footer = "coterie keys cities --prefix z",
         mixinStandardHelpOptions = true)

@@ -7,9 +7,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "leave",
         description = {
-            "Takes a running member out of the cluster.",
-            "It hands its partitions over to the others first; then its process ends by "
-                    + "itself, with status 0."
+            "Removes a running member after it hands over its data.",
+            "The member transfers its partitions to the others, and its process then exits with status 0."
         },
         footer = "coterie leave n4 --wait",
         mixinStandardHelpOptions = true)
@@ -20,7 +19,7 @@ final class LeaveCommand extends ChangeCommand {
 
     @Option(
             names = "--force",
-            description = "even if fewer members are left than a bucket has replicas")
+            description = "proceed even if fewer members remain than a bucket has replicas")
     private boolean force;
 
     @Override

@@ -19,9 +19,10 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "lock",
         description = {
-            "Runs a command while it holds a lock, and ends with the command's exit status.",
-            "The command finds the lock's token in COTERIE_FENCE. It is ended when the lock is lost: "
-                    + "by SIGTERM, and by SIGKILL before another can have the lock."
+            "Runs a command while holding a lock.",
+            "The command receives the fencing token in COTERIE_FENCE, and its exit status becomes"
+                    + " the exit status of 'lock'. If the lock is lost, the command gets SIGTERM, and"
+                    + " then SIGKILL before another client can acquire the lock."
         },
         footer = "coterie lock backup --ttl 30s --wait 5m -- ./backup.sh --all",
         mixinStandardHelpOptions = true)
@@ -36,34 +37,33 @@ final class LockCommand implements Subcommand {
     @Option(
             names = "--ttl",
             paramLabel = "TIME",
-            description =
-                    "how long others wait for a holder that is silent: 1s to 1h (default: 10s)")
+            description = "how long the lock is held without a renewal: 1s to 1h (default: 10s)")
     private String ttl = "10s";
 
     @Option(
             names = "--wait",
             paramLabel = "TIME",
-            description = "how long to wait for a lock that is held (default: not at all)")
+            description = "how long to wait if the lock is held (default: do not wait)")
     private String patience = "0s";
 
     @Option(
             names = "--owner",
             paramLabel = "TEXT",
             description =
-                    "what others are told of who holds the lock (default: user, host and process)")
+                    "the holder's name, which other clients see (default: user, host and process)")
     private @Nullable String owner;
 
     @Parameters(
             index = "0",
             paramLabel = "NAME",
-            description = "the lock: 1 to 64 of A-Z, a-z, 0-9, '.', '_' and '-'")
+            description = "the name of the lock: 1 to 64 of A-Z, a-z, 0-9, '.', '_' and '-'")
     private String name = "";
 
     @Parameters(
             index = "1..*",
             arity = "1..*",
             paramLabel = "COMMAND",
-            description = "what to run, with its arguments; write -- before it")
+            description = "the command to run and its arguments; write -- before it")
     private List<String> guarded = List.of();
 
     @Override

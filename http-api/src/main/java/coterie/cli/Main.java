@@ -2,6 +2,7 @@ package coterie.cli;
 
 import coterie.config.FileProblem;
 import coterie.config.InvalidSettingException;
+import coterie.config.Nearest;
 import coterie.config.SettingSources;
 import coterie.server.StartException;
 import java.io.IOException;
@@ -32,7 +33,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
 /** What {@code ./coterie} runs. */
 @Command(
         name = "coterie",
-        description = "A leaderless key-value store: these commands run its nodes and use them.",
+        description = "Runs and uses Coterie, a leaderless key-value store.",
         footer = "coterie dev",
         mixinStandardHelpOptions = true,
         versionProvider = Version.class,
@@ -41,6 +42,8 @@ public final class Main implements Runnable {
 
     private static final int USAGE = ExitStatus.USAGE.code();
     private static final int FAILED = ExitStatus.FAILED.code();
+
+    private static final int MAX_TYPOS = 2;
 
     /** The commands that go on whether or not anybody reads what they print. */
     private static final Set<String> NODES = Set.of("serve", "dev");
@@ -111,6 +114,7 @@ public final class Main implements Runnable {
                         new PutCommand(),
                         new DeleteCommand(),
                         new KeysCommand(),
+                        new BucketsCommand(),
                         new ExportCommand(),
                         new ImportCommand(),
                         new ExportAllCommand(),
@@ -132,7 +136,9 @@ public final class Main implements Runnable {
                         new AcceptLossCommand(),
                         new RecoverCommand(),
                         new ConfigCommand(),
-                        new TokenCommand());
+                        new TokenCommand(),
+                        new HelpCommand(),
+                        new VersionCommand());
         List<Object> all = new ArrayList<>(own);
         ServiceLoader.load(Subcommand.class).forEach(all::add);
         return all;
@@ -145,6 +151,7 @@ public final class Main implements Runnable {
         }
         ToolCommands.addMissing(commands);
         HelpText.complete(commands);
+        HelpText.groupCommands(commands);
         // An argument @FILE is a value of put, not a file of arguments.
         commands.setExpandAtFiles(false);
         commands.setParameterExceptionHandler(Main::wrongUsage);
@@ -194,29 +201,42 @@ public final class Main implements Runnable {
     }
 
     private static int wrongUsage(ParameterException e, String[] args) {
-        PrintWriter err = e.getCommandLine().getErr();
-        if (e instanceof UnmatchedArgumentException unmatched
-                && !unmatched.getUnmatched().isEmpty()) {
-            String first = unmatched.getUnmatched().getFirst();
-            if (first.startsWith("--")) {
-                String flag = first.contains("=") ? first.substring(0, first.indexOf('=')) : first;
-                List<String> known = new ArrayList<>();
-                for (OptionSpec option : e.getCommandLine().getCommandSpec().options()) {
-                    if (!option.hidden()) {
-                        known.addAll(List.of(option.names()));
-                    }
-                }
-                err.println(
-                        "coterie: unknown option '"
-                                + flag
-                                + "'; the nearest known one is "
-                                + SettingSources.nearestFlag(flag, known));
-                return USAGE;
+        CommandLine line = e.getCommandLine();
+        PrintWriter err = line.getErr();
+        String unknown =
+                e instanceof UnmatchedArgumentException unmatched
+                                && !unmatched.getUnmatched().isEmpty()
+                        ? unmatched.getUnmatched().getFirst()
+                        : "";
+        if (unknown.startsWith("--")) {
+            err.println("coterie: " + unknownOption(line, unknown.split("=", 2)[0]));
+            return USAGE;
+        }
+        boolean isCommand =
+                !unknown.isEmpty() && !unknown.startsWith("-") && !line.getSubcommands().isEmpty();
+        err.println("coterie: " + (isCommand ? unknownCommand(line, unknown) : e.getMessage()));
+        err.println("Try 'coterie " + path(line) + "--help'.");
+        return USAGE;
+    }
+
+    private static String unknownOption(CommandLine line, String flag) {
+        List<String> known = new ArrayList<>();
+        for (OptionSpec option : line.getCommandSpec().options()) {
+            if (!option.hidden()) {
+                known.addAll(List.of(option.names()));
             }
         }
-        err.println("coterie: " + e.getMessage());
-        err.println("Try 'coterie " + path(e.getCommandLine()) + "--help'.");
-        return USAGE;
+        return "unknown option '%s'; did you mean %s?"
+                .formatted(flag, SettingSources.nearestFlag(flag, known));
+    }
+
+    private static String unknownCommand(CommandLine line, String name) {
+        String nearest = Nearest.to(name, List.copyOf(line.getSubcommands().keySet()));
+        boolean isTypo = Nearest.distance(name, nearest) <= MAX_TYPOS;
+        return "unknown command '"
+                + name
+                + "'"
+                + (isTypo ? "; did you mean '" + nearest + "'?" : "");
     }
 
     private static String path(CommandLine line) {
@@ -238,7 +258,7 @@ public final class Main implements Runnable {
                 err.println("coterie: " + FileProblem.reason(cause));
             }
             case InvalidPathException name ->
-                    err.println("coterie: '" + name.getInput() + "' cannot be the name of a file");
+                    err.println("coterie: '" + name.getInput() + "' is not a valid file name");
             case InvalidSettingException invalid -> {
                 String.valueOf(invalid.getMessage())
                         .lines()

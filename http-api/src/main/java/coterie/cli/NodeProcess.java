@@ -67,7 +67,7 @@ final class NodeProcess {
                     System.getLogger(NodeProcess.class.getName())
                             .log(
                                     System.Logger.Level.ERROR,
-                                    "an invariant is broken; the process ends",
+                                    "an invariant was violated; the process exits",
                                     broken);
                     Runtime.getRuntime().halt(ExitStatus.FAILED.code());
                 });

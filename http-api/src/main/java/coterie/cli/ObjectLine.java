@@ -90,7 +90,7 @@ final class ObjectLine {
                 }
             }
         } catch (IOException e) {
-            throw new UncheckedIOException("the answer is no object document", e);
+            throw new UncheckedIOException("the response is not an object document", e);
         }
         if (copied == 0) {
             return document;
@@ -134,7 +134,7 @@ final class ObjectLine {
         List<Restored> siblings = null;
         try (JsonParser parser = FACTORY.createParser(document)) {
             if (parser.nextToken() != JsonToken.START_OBJECT) {
-                throw new IOException("this is no JSON object");
+                throw new IOException("this is not a JSON object");
             }
             while (parser.nextToken() == JsonToken.FIELD_NAME) {
                 String name = parser.currentName();
@@ -150,7 +150,7 @@ final class ObjectLine {
                 }
             }
             if (parser.nextToken() != null) {
-                throw new IOException("more follows the JSON object");
+                throw new IOException("unexpected text follows the JSON object");
             }
         }
         return siblings == null ? null : new Document(key, context, siblings);

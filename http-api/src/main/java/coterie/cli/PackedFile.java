@@ -103,7 +103,7 @@ final class PackedFile extends InputStream {
         }
         member++;
         if (first != FIRST_BYTE || need() != SECOND_BYTE || need() != DEFLATED) {
-            throw damaged("no packed text begins there");
+            throw damaged("it has no gzip header");
         }
         int flags = need();
         skip(BYTES_PASSED_OVER);
@@ -174,14 +174,12 @@ final class PackedFile extends InputStream {
 
     private CharConversionException cutShort() {
         return new CharConversionException(
-                "the packed file ends in the middle of its member "
-                        + member
-                        + ": is it cut short?");
+                "the gzip file ends inside its member " + member + "; the file may be truncated");
     }
 
     private CharConversionException damaged(String why) {
         return new CharConversionException(
-                "the packed file is damaged in its member " + member + ": " + why);
+                "the gzip file is corrupt in its member " + member + ": " + why);
     }
 
     @Override

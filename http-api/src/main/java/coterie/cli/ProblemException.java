@@ -50,14 +50,14 @@ final class ProblemException extends RuntimeException {
             }
         } catch (JsonProcessingException e) {
             return new ProblemException(
-                    "http-" + answer.status() + ": the answer is no problem document",
+                    "http-" + answer.status() + ": the response is not a problem document",
                     answer.status());
         } catch (IOException e) {
             return new ProblemException(
                     "http-" + answer.status() + ": " + e.getMessage(), answer.status());
         }
         return new ProblemException(
-                "http-" + answer.status() + ": the answer is no problem document of Coterie",
+                "http-" + answer.status() + ": the response is not a Coterie problem document",
                 answer.status());
     }
 }

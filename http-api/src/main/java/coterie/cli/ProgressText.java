@@ -56,13 +56,13 @@ final class ProgressText {
                     member.path("member").asText()
                             + " to "
                             + member.path("to").asText().replace('-', ' ')
-                            + " (out of reach for "
+                            + " (unreachable for "
                             + PlanText.seconds(member.path("silentSeconds").asLong())
                             + ")");
         }
         return "; waits for "
                 + String.join(", ", silent)
-                + ": bring it back, or undo the change with './coterie cancel'";
+                + ": restart it, or cancel the change with './coterie cancel'";
     }
 
     /** In the second step all copies are made; what is left is to hand over. */

@@ -38,8 +38,8 @@ final class PutCommand implements Subcommand {
             names = "--content-type",
             paramLabel = "TYPE",
             description =
-                    "the type of the value (default: text/plain; charset=utf-8 for VALUE, "
-                            + "application/octet-stream for - and @FILE)")
+                    "the content type (default: text/plain; charset=utf-8 for VALUE,"
+                            + " application/octet-stream for - and @FILE)")
     private @Nullable String contentType;
 
     @Option(names = "--json", description = "the same as --content-type application/json")

@@ -22,23 +22,22 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "recover",
         description = {
-            "Lets a cluster agree again after it has lost most of its voters FOR GOOD.",
+            "Restores the metadata log after most voters are PERMANENTLY lost.",
             "",
-            "Until then it serves values, but it cannot change the ring or the properties of "
-                    + "buckets, and soon"
-                    + " refuses strict requests. If the lost nodes can come back with their disks, start them"
-                    + " again instead.",
+            "Without a majority of voters, a cluster still serves values. It cannot change the ring"
+                    + " or bucket properties, and it soon rejects strict requests. If the lost nodes"
+                    + " can return with their disks, restart them instead.",
             "",
-            "  1. Stop every node that is left. Make sure that the lost nodes do not run.",
-            "  2. On each machine but one, run",
+            "  1. Stop every surviving node. Make sure that the lost nodes are not running.",
+            "  2. On each machine except one, run",
             "       coterie recover --data DIR --export FILE",
-            "     and copy the file to the last machine.",
+            "     and copy the file to the remaining machine.",
             "  3. There, run",
             "       coterie recover --data DIR --with FILE --with FILE …",
-            "     It prints what each node knows and what would be done.",
-            "  4. Run the same with --confirm CLUSTER-ID to do it.",
-            "  5. Start the nodes that are left, then those that are lost, but for one, on empty",
-            "     folders by --join; and remove the last one: coterie remove ID.",
+            "     It prints the state of each node and the plan.",
+            "  4. Run the same command with --confirm CLUSTER-ID.",
+            "  5. Start the surviving nodes. Start all lost nodes except one with empty",
+            "     data directories and --join. Remove the last one: coterie remove ID.",
             ""
         },
         footer = "coterie recover --data /var/lib/coterie --export n1.state",
@@ -53,39 +52,40 @@ final class RecoverCommand implements Subcommand {
             names = "--data",
             paramLabel = "DIR",
             required = true,
-            description =
-                    "the data folder of a stopped node that is left; may be given several times")
+            description = "the data directory of a stopped surviving node; may be repeated")
     private final List<Path> folders = new ArrayList<>();
 
     @Option(
             names = "--with",
             paramLabel = "FILE",
-            description =
-                    "a file that --export wrote on another machine; may be given several times")
+            description = "a file that --export wrote on another machine; may be repeated")
     private final List<Path> files = new ArrayList<>();
 
     @Option(
             names = "--export",
             paramLabel = "FILE",
-            description = "write what this node knows to a file, and change nothing")
+            description = "write this node's cluster metadata to a file without changing anything")
     private @Nullable Path export;
 
     @Option(
             names = "--confirm",
             paramLabel = "CLUSTER-ID",
-            description = "give the lost nodes up for good, and begin without them")
+            description = "abandon the lost nodes permanently and continue without them")
     private @Nullable String confirm;
 
     @Override
     public Integer call() throws StartException {
         if (export != null && (confirm != null || !files.isEmpty() || folders.size() != 1)) {
-            throw wrong("--export goes with one --data, and nothing else");
+            throw wrong("--export requires exactly one --data and no other option");
         }
         try (ClusterRecovery recovery = ClusterRecovery.open(folders, files, new SecureRandom());
                 Console console = new Console()) {
             if (export != null) {
                 recovery.export(export);
-                console.line("wrote " + export + "; copy it to where 'recover --with' is run");
+                console.line(
+                        "wrote "
+                                + export
+                                + "; copy it to the machine where you run 'recover --with'");
                 return 0;
             }
             survivors(recovery.survivors()).forEach(console::line);
@@ -135,36 +135,40 @@ final class RecoverCommand implements Subcommand {
         List<String> lines = new ArrayList<>();
         List<NodeId> voters = plan.longest().knows().voters().nodes();
         lines.add(
-                "Of the voters "
+                "A majority of the voters "
                         + names(voters)
-                        + " a majority is missing here."
-                        + " A new generation would begin:");
+                        + " is missing. A new generation of the metadata log would start:");
         lines.add("  with the log of " + plan.longest().node() + ", the longest;");
-        lines.add("  with " + names(plan.voters()) + " as the only voters, for a start;");
-        lines.add("  at epoch " + plan.epoch() + ", far above any that the lost can have reached.");
+        lines.add("  with " + names(plan.voters()) + " as the initial voters;");
+        lines.add(
+                "  at epoch "
+                        + plan.epoch()
+                        + ", far above any that the lost nodes can have reached.");
         if (!plan.absent().isEmpty()) {
             lines.add(
-                    "Nothing was given of "
+                    "No state was given for "
                             + names(plan.absent())
-                            + ". What these alone have agreed on is lost. If one of them still has"
-                            + " its disk, stop here and give its file, too.");
+                            + ". Changes that only these nodes know are lost. If one of them still"
+                            + " has its disk, stop here and add its file.");
         }
         lines.add("");
-        lines.add("To do it, run the same with --confirm " + plan.cluster());
+        lines.add("To proceed, run the same command with --confirm " + plan.cluster());
         return lines;
     }
 
     private static List<String> done(RecoveryPlan plan) {
         List<String> lines = new ArrayList<>();
-        lines.add("A new generation has begun, with the voters " + names(plan.voters()) + ".");
+        lines.add("A new generation has started with the voters " + names(plan.voters()) + ".");
         lines.add(
-                "Start these nodes, then the other survivors. Whoever else comes back follows them.");
+                "Start these nodes, then the other survivors. Any node that returns later follows"
+                        + " them.");
         // No change can end while it waits for a second member that is lost.
         if (plan.absent().size() > 1) {
             lines.add(
-                    "Then start those that are lost, but for "
+                    "Then start the lost nodes except "
                             + plan.absent().first()
-                            + ", on empty folders, with their old ids and peer addresses and --join.");
+                            + " with empty data directories, their old ids and peer addresses, and"
+                            + " --join.");
         }
         if (!plan.absent().isEmpty()) {
             lines.add("Then remove: coterie remove " + plan.absent().first() + " --wait");

@@ -7,9 +7,9 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "remove",
         description = {
-            "Takes a dead member out of the cluster.",
-            "The others copy its partitions from the replicas that are left. Values that "
-                    + "only this member held are lost. Its id is never given again."
+            "Removes a dead member from the cluster.",
+            "The other members rebuild its partitions from the remaining replicas. Values that only"
+                    + " this member stored are lost. Its id cannot be reused."
         },
         footer = "coterie remove n4 --wait",
         mixinStandardHelpOptions = true)
@@ -21,7 +21,8 @@ final class RemoveCommand extends ChangeCommand {
     @Option(
             names = "--force",
             description =
-                    "even if the member can be reached, or fewer members are left than a bucket has replicas")
+                    "proceed even if the member is reachable, or fewer members remain than a bucket"
+                            + " has replicas")
     private boolean force;
 
     @Override

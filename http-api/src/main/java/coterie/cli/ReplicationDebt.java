@@ -15,7 +15,7 @@ final class ReplicationDebt {
 
     private final Table hints = new Table("HINTS FOR", "HELD BY", "HINTS", "BYTES", "OLDEST");
     private final Table repair =
-            new Table("NODE", "UNVERIFIED PARTITIONS", "KEYS REPAIRED", "OLDEST VERIFIED AT");
+            new Table("NODE", "UNVERIFIED PARTITIONS", "KEYS REPAIRED", "LAST FULL COMPARISON");
     private final StrongTable strong = new StrongTable();
     private boolean anyHint;
 
@@ -44,15 +44,14 @@ final class ReplicationDebt {
     }
 
     private static String verified(JsonNode antiEntropy) {
-        int never = antiEntropy.path("neverVerified").asInt();
-        return never > 0
-                ? "never: " + never + " of " + antiEntropy.path("exchanges").size()
+        return antiEntropy.path("neverVerified").asInt() > 0
+                ? "not yet since startup"
                 : antiEntropy.path("oldestVerifiedAt").asText("-");
     }
 
     /** Takes in that a member cannot be asked. */
     void addSilent(String id) {
-        repair.row(id, "no answer", "-", "-");
+        repair.row(id, "no response", "-", "-");
     }
 
     private static String partitions(JsonNode unverified) {

@@ -28,8 +28,9 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "restore",
         description = {
-            "Makes a node's data folder of a backup.",
-            "For one node of a running cluster, every other member is asked whether deleted values could come back."
+            "Creates a node's data directory from a backup.",
+            "To restore one node of a running cluster, it first checks with every other member that"
+                    + " no deleted values would reappear."
         },
         footer = "coterie restore n2.zip --data n2 --url http://127.0.0.1:8101",
         mixinStandardHelpOptions = true)
@@ -45,25 +46,24 @@ final class RestoreCommand implements Subcommand {
             paramLabel = "FILE",
             arity = "1..*",
             description =
-                    "the node's backup; with --whole-cluster those of all nodes, the same for each")
+                    "the node's backup; with --whole-cluster, the backups of all nodes, the same"
+                            + " list on each node")
     private List<Path> files = new ArrayList<>();
 
     @Option(
             names = "--data",
             required = true,
             paramLabel = "DIR",
-            description = "the folder to make; it must be empty")
+            description = "the data directory to create; it must be empty")
     private Path data = Path.of("");
 
-    @Option(
-            names = "--whole-cluster",
-            description = "all nodes are restored, and become a cluster with a new id")
+    @Option(names = "--whole-cluster", description = "restore all nodes as a cluster with a new id")
     private boolean isWhole;
 
     @Option(
             names = "--id",
             paramLabel = "ID",
-            description = "with --whole-cluster: the node whose folder this is")
+            description = "with --whole-cluster: the node that this data directory is for")
     private @Nullable String id;
 
     @Override
@@ -111,21 +111,21 @@ final class RestoreCommand implements Subcommand {
             if (member.path("id").asText().equals(node) && member.path("reachable").asBoolean()) {
                 throw new IOException(
                         node
-                                + " runs, or has just done so: stop it, and wait until 'status' says "
-                                + "that it is out of reach");
+                                + " is running or stopped only recently: stop it, and wait until"
+                                + " 'status' shows it as unreachable");
             }
         }
         Restore.alone(backup, horizons, data);
         return data
-                + " is the folder of "
+                + " is the data directory of "
                 + node
-                + "; once started, it is compared with the others";
+                + "; after it starts, anti-entropy repair brings it up to date";
     }
 
     private String withAll(List<BackupFile> backups, NodeId node) throws IOException {
         ClusterId cluster = Restore.withAll(backups, node, data);
         Restore.warnings(backups)
                 .forEach(warning -> System.err.println("coterie: warning: " + warning));
-        return data + " is the folder of " + node + " in the new cluster " + cluster;
+        return data + " is the data directory of " + node + " in the new cluster " + cluster;
     }
 }

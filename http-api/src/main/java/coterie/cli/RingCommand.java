@@ -7,7 +7,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "ring",
-        description = "Prints which members hold each partition.",
+        description = "Prints the replicas of each partition.",
         footer = "coterie ring",
         mixinStandardHelpOptions = true)
 final class RingCommand extends DocumentCommand {

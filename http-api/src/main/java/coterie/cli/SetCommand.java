@@ -28,21 +28,21 @@ final class SetCommand extends ChangeCommand {
             names = "--weight",
             paramLabel = "W",
             description =
-                    "its share of the partitions relative to other members, 0 to 1000; 0 makes it a "
-                            + "standby, which holds none")
+                    "its share of the partitions relative to other members, 0 to 1000; 0 makes it a"
+                            + " standby without partitions")
     private @Nullable Integer weight;
 
     @Option(
             names = "--zone",
             paramLabel = "Z",
-            description = "the rack or site that it stands in; replicas are spread over zones")
+            description = "its rack or site; replicas are spread across zones")
     private @Nullable String zone;
 
     @Override
     Wish wish() {
         if (weight == null && zone == null) {
             throw new ParameterException(
-                    command.commandLine(), "nothing is to be set: give --weight, --zone, or both");
+                    command.commandLine(), "nothing to change: give --weight, --zone, or both");
         }
         Map<String, Object> body = new LinkedHashMap<>();
         if (weight != null) {

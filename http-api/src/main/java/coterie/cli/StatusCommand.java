@@ -8,9 +8,8 @@ import picocli.CommandLine.Command;
 @Command(
         name = "status",
         description = {
-            "Prints the members of the cluster as the node that is asked sees them.",
-            "It also prints the change of the ring that is under way, and what members have "
-                    + "still to send to each other, as each of them says."
+            "Prints the health and the members of the cluster.",
+            "It also prints the ring change in progress, pending hints and the state of repair."
         },
         footer = "coterie status --url http://127.0.0.1:8102",
         mixinStandardHelpOptions = true)
@@ -22,6 +21,7 @@ final class StatusCommand extends DocumentCommand {
 
     @Override
     void print(JsonNode cluster, Console console) {
+        health().forEach(console::line);
         console.line(
                 "cluster "
                         + cluster.path("cluster").asText()
@@ -57,6 +57,19 @@ final class StatusCommand extends DocumentCommand {
         change(cluster).forEach(console::line);
         console.line("");
         debt(cluster).lines().forEach(console::line);
+    }
+
+    /** The verdict, then its causes with what to do about each. */
+    private List<String> health() {
+        JsonNode safety;
+        try {
+            safety = client().document("/v1/cluster/safety");
+        } catch (UnreachableException | ProblemException e) {
+            return List.of("health: unknown", "  " + e.getMessage());
+        }
+        List<String> lines = new ArrayList<>(List.of("health: " + safety.path("verdict").asText()));
+        safety.path("reasons").forEach(reason -> lines.add("  " + reason.path("text").asText()));
+        return lines;
     }
 
     private static String voter(JsonNode cluster, JsonNode member) {

@@ -22,7 +22,7 @@ final class StrongOptions {
 
     @Option(
             names = "--strong",
-            description = "use the strong keys, which have one linearizable value each")
+            description = "use strong keys, which have one linearizable value each")
     private boolean strong;
 
     /** The key space that was chosen. */
@@ -33,7 +33,8 @@ final class StrongOptions {
         for (OptionSpec option : command.commandLine().getParseResult().matchedOptions()) {
             if (OF_ORDINARY_KEYS.contains(option.longestName())) {
                 throw new ParameterException(
-                        command.commandLine(), option.longestName() + " does not go with --strong");
+                        command.commandLine(),
+                        option.longestName() + " cannot be combined with --strong");
             }
         }
         return KeySpace.STRONG;
@@ -45,7 +46,7 @@ final class StrongOptions {
         @Option(
                 names = "--fence",
                 paramLabel = "NAME=TOKEN",
-                description = "a lock's token, as 'coterie lock' gives it in COTERIE_FENCE")
+                description = "a fencing token, as 'coterie lock' provides it in COTERIE_FENCE")
         private @Nullable String token;
 
         void addTo(Map<String, String> headers) {
@@ -63,7 +64,7 @@ final class StrongOptions {
         @Option(
                 names = "--if-version",
                 paramLabel = "V",
-                description = "only if this is the version of the value, as 'get --json' prints it")
+                description = "only if the value has this version, as 'get --json' prints it")
         private @Nullable String version;
 
         @Option(names = "--if-absent", description = "only if the key has no value")
@@ -75,7 +76,7 @@ final class StrongOptions {
                 throw wrong((absent ? "--if-absent" : "--if-version") + " needs --strong");
             }
             if (version != null && absent) {
-                throw wrong("--if-version and --if-absent exclude each other");
+                throw wrong("--if-version and --if-absent cannot be combined");
             }
             if (version != null) {
                 headers.put("If-Match", "\"" + version + "\"");

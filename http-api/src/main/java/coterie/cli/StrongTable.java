@@ -46,7 +46,7 @@ final class StrongTable {
                     id
                             + " finds too few replicas of "
                             + lost
-                            + " partitions; if they are lost for good, see './coterie accept-loss --help'");
+                            + " partitions; if they are permanently lost, see './coterie accept-loss --help'");
         }
     }
 

@@ -59,7 +59,7 @@ final class TableRecords implements Records {
         if (!columns.contains(keyField)) {
             String given = String.join(", ", columns);
             throw bad(
-                    "is neither JSON nor the head of a table with a column '"
+                    "is neither JSON nor a CSV header with a column '"
                             + keyField
                             + "', but '"
                             + given.substring(0, Math.min(SHOWN, given.length()))
@@ -140,7 +140,7 @@ final class TableRecords implements Records {
             next++;
         }
         if (!isLineEnd(text.peek(next)) && text.peek(next) != separator) {
-            throw bad("goes on behind a quote that is closed (" + text.place(next) + ")");
+            throw bad("continues after a closing quote (" + text.place(next) + ")");
         }
         return next;
     }
@@ -162,7 +162,7 @@ final class TableRecords implements Records {
         try {
             return text.peek(offset);
         } catch (ProblemException e) {
-            String quote = "; the quote in " + text.place(openQuote) + " is not closed by then";
+            String quote = "; the quote in " + text.place(openQuote) + " is still open there";
             throw e.with(quote);
         }
     }

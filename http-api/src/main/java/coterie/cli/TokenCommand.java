@@ -13,8 +13,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "token",
-        description =
-                "Says who may do what. From the first token on, nobody is served without a role.",
+        description = "Manages access tokens and roles.",
         footer = "coterie token list",
         mixinStandardHelpOptions = true,
         subcommands = {
@@ -31,8 +30,9 @@ final class TokenCommand {
     @Command(
             name = "create",
             description = {
-                "Makes a token and prints it, this once.",
-                "The name 'anonymous' gives roles to all who bring no token."
+                "Creates an access token and prints it once.",
+                "After the first token exists, every request needs a role. The name 'anonymous'"
+                        + " gives roles to requests without a token."
             },
             footer = "coterie token create shop --role write:carts-* --role read:prices",
             mixinStandardHelpOptions = true)
@@ -40,20 +40,22 @@ final class TokenCommand {
 
         @Mixin private final ClientOptions client = new ClientOptions();
 
-        @Parameters(paramLabel = "NAME", description = "whose it is")
+        @Parameters(paramLabel = "NAME", description = "the name of the token's holder")
         private String name = "";
 
         @Option(
                 names = "--role",
                 required = true,
                 paramLabel = "ROLE[:PATTERN]",
-                description = "read, write or admin, on the buckets that match (default: all)")
+                description =
+                        "read, write or admin, for the buckets that match the pattern (default: all"
+                                + " buckets)")
         private List<String> roles = new ArrayList<>();
 
         @Option(
                 names = "--certificate",
                 description =
-                        "make no token: the roles are for a client certificate whose CN is NAME")
+                        "create no token: give the roles to a client certificate whose CN is NAME")
         private boolean certificate;
 
         @Override
@@ -76,7 +78,7 @@ final class TokenCommand {
 
     @Command(
             name = "list",
-            description = {"Prints who has which roles."},
+            description = {"Lists the names and their roles."},
             footer = "coterie token list",
             mixinStandardHelpOptions = true)
     static final class ListAll extends DocumentCommand {
@@ -102,14 +104,14 @@ final class TokenCommand {
 
     @Command(
             name = "revoke",
-            description = {"Takes a name's roles away, on all nodes."},
+            description = {"Revokes a name's token and roles on all nodes."},
             footer = "coterie token revoke shop",
             mixinStandardHelpOptions = true)
     static final class Revoke implements Subcommand {
 
         @Mixin private final ClientOptions client = new ClientOptions();
 
-        @Parameters(paramLabel = "NAME", description = "as 'token list' prints it")
+        @Parameters(paramLabel = "NAME", description = "the name as 'token list' prints it")
         private String name = "";
 
         @Override

@@ -11,14 +11,12 @@ import picocli.CommandLine.ParameterException;
 public final class ToolCommands {
 
     public static final String BENCH_SUMMARY =
-            "Measures throughput, latency and CPU time of a cluster under load over HTTP.";
+            "Measures the throughput, latency and CPU time of a cluster.";
 
     public static final String SIMULATE_SUMMARY =
-            "Runs whole clusters in one thread and in virtual time, one for each seed, through"
-                    + " crashes, network partitions and failing disks, and checks every response.";
+            "Simulates clusters under faults and checks every response.";
 
-    public static final String PROTOCOL_SUMMARY =
-            "Runs one scenario of a protocol in the simulator, and prints it as a sequence chart.";
+    public static final String PROTOCOL_SUMMARY = "Prints a protocol scenario as a sequence chart.";
 
     private ToolCommands() {}
 

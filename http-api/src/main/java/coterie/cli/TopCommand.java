@@ -16,8 +16,8 @@ import picocli.CommandLine.Option;
 @Command(
         name = "top",
         description = {
-            "Shows what each member is doing, again and again.",
-            "Latencies are the upper bounds of a histogram's buckets."
+            "Shows the load of each member continuously.",
+            "Latencies are the upper bounds of histogram buckets."
         },
         footer = "coterie top --interval 5s",
         mixinStandardHelpOptions = true)
@@ -32,13 +32,13 @@ final class TopCommand implements Subcommand {
             names = "--interval",
             paramLabel = "TIME",
             converter = TimeOption.class,
-            description = "between two tables (default: 2s)")
+            description = "the time between updates (default: 2s)")
     private Duration interval = Duration.ofSeconds(2);
 
     @Option(
             names = "--count",
             paramLabel = "N",
-            description = "end after so many tables (default: never)")
+            description = "exit after this many updates (default: never)")
     private long count = Long.MAX_VALUE;
 
     @Override

@@ -22,8 +22,8 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "transaction",
         description = {
-            "Changes several strong keys, all or none, and prints their new version.",
-            "It sends the transaction up to three times while the outcome is unknown."
+            "Changes several strong keys atomically.",
+            "It prints their new version. While the outcome is unknown, it sends the transaction up to three times."
         },
         footer = "coterie transaction transfer.json --id transfer-4711",
         mixinStandardHelpOptions = true)
@@ -44,7 +44,7 @@ final class TransactionCommand implements Subcommand {
             names = "--id",
             paramLabel = "ID",
             description =
-                    "under which it takes effect once, for 10 minutes (default: a random one)")
+                    "the transaction id; retries with the same id take effect once for 10 minutes (default: random)")
     private @Nullable String id;
 
     @Mixin private final StrongOptions.Fence fence = new StrongOptions.Fence();
@@ -52,7 +52,7 @@ final class TransactionCommand implements Subcommand {
     @Option(
             names = "--timeout-ms",
             paramLabel = "MS",
-            description = "the time of each sending: 1 to 60000 (default: 5000)")
+            description = "the timeout of each attempt in milliseconds: 1 to 60000 (default: 5000)")
     private @Nullable String timeoutMs;
 
     @Parameters(

@@ -14,9 +14,9 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "verify",
         description = {
-            "Puts a small load on a live cluster, and checks each answer against what is promised.",
-            "It ends with 1 where a promise is broken or could not be checked, and then leaves its "
-                    + "keys to be looked at."
+            "Checks the consistency guarantees of a running cluster.",
+            "It applies a small load and checks every response. If a guarantee is violated or"
+                    + " cannot be checked, it exits with 1 and keeps its keys for inspection."
         },
         footer = "coterie verify --duration 60s",
         mixinStandardHelpOptions = true)
@@ -34,21 +34,21 @@ final class VerifyCommand implements Subcommand {
             names = "--duration",
             paramLabel = "TIME",
             converter = TimeOption.class,
-            description = "of the load, up to 1h (default: 60s)")
+            description = "the duration of the load, up to 1h (default: 60s)")
     private Duration duration = Duration.ofSeconds(60);
 
     @Option(
             names = "--settle",
             paramLabel = "TIME",
             converter = TimeOption.class,
-            description = "how long replicas may take to agree afterwards (default: 60s)")
+            description = "how long replicas may take to converge afterwards (default: 60s)")
     private Duration settle = Duration.ofSeconds(60);
 
     @Option(
             names = "--rate",
             paramLabel = "N",
             description =
-                    "steps a second, of one or two requests each: 1 to "
+                    "steps per second, of one or two requests each: 1 to "
                             + MOST_RATE
                             + " (default: 100)")
     private int rate = 100;
@@ -56,10 +56,10 @@ final class VerifyCommand implements Subcommand {
     @Option(
             names = "--bucket",
             paramLabel = "BUCKET",
-            description = "where its keys go (default: coterie-verify)")
+            description = "the bucket for its keys (default: coterie-verify)")
     private String bucket = "coterie-verify";
 
-    @Option(names = "--no-strong", description = "leave strong keys out, as during an upgrade")
+    @Option(names = "--no-strong", description = "skip strong keys, for example during an upgrade")
     private boolean withoutStrong;
 
     @Override
@@ -71,9 +71,10 @@ final class VerifyCommand implements Subcommand {
         ApiClient any = client.client();
         if (!any.properties(bucket).path("conflict").asText().equals("siblings")) {
             throw new ProblemException(
-                    "not-verified: in "
+                    "not-verified: "
                             + bucket
-                            + " the last write wins, so others may be lost; take another --bucket");
+                            + " is a last-write-wins bucket, which may discard concurrent writes;"
+                            + " choose another --bucket");
         }
         Coterie given = client.builder().patience(Duration.ofSeconds(10)).attempts(3).build();
         String cluster = any.cluster();

@@ -44,7 +44,7 @@ public record Configuration(Identity identity, Settings settings, List<String> w
         }
         if (settings.security().rollout() != PeerGuard.Rollout.REQUIRE) {
             warnings.add(
-                    "peers are let in with a weaker proof, or none, until --rollout is require");
+                    "peers are accepted with weaker or no authentication until --rollout is require");
         }
         sources.refuseMistakes();
         return new Configuration(Objects.requireNonNull(identity), settings, warnings);
@@ -65,7 +65,8 @@ public record Configuration(Identity identity, Settings settings, List<String> w
                             + REMEDY);
         } else {
             values.refuse(
-                    setting, "is not on loopback, so anybody could join and read all: " + REMEDY);
+                    setting,
+                    "is not on loopback, so anybody could join and read all data: " + REMEDY);
         }
     }
 

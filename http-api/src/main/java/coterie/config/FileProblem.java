@@ -16,10 +16,10 @@ public final class FileProblem {
     /** The reason alone, without the file's name where the exception keeps them apart. */
     public static String reason(IOException failure) {
         return switch (failure) {
-            case NoSuchFileException _ -> "there is no such file or folder";
+            case NoSuchFileException _ -> "there is no such file or directory";
             case AccessDeniedException _ -> "access is denied";
-            case FileAlreadyExistsException _ -> "it is a file, not a folder";
-            case NotDirectoryException _ -> "it is a file, not a folder";
+            case FileAlreadyExistsException _ -> "it is a file, not a directory";
+            case NotDirectoryException _ -> "it is a file, not a directory";
             case CharacterCodingException _ -> "it is not in UTF-8";
             case FileSystemException other when other.getReason() != null -> other.getReason();
             default ->

@@ -77,7 +77,9 @@ public record Identity(
             values.refuse(Setting.PEER, "is missing: " + Setting.PEER.meaning());
         }
         if (join != null && heard != null && heard.port() == 0) {
-            values.refuse(Setting.PEER, "has port 0: others could not find it; give a fixed port");
+            values.refuse(
+                    Setting.PEER,
+                    "has port 0, so other nodes could not find it; give a fixed port");
         }
         HostPort http = address(values, Setting.HTTP);
         HostPort advertisePeer = address(values, Setting.ADVERTISE_PEER);
@@ -124,13 +126,12 @@ public record Identity(
                         : sources.attempt(() -> id(sources, Setting.REPLACE, replaced.strip()));
         HostPort contact = address(values, Setting.JOIN);
         if (!sources.has(Setting.JOIN) && (standby || replaces != null)) {
-            values.refuse(
-                    standby ? Setting.STANDBY : Setting.REPLACE, "makes sense with --join only");
+            values.refuse(standby ? Setting.STANDBY : Setting.REPLACE, "requires --join");
         }
         if (standby && replaces != null) {
             values.refuse(
                     Setting.STANDBY,
-                    "does not go with --replace: whoever takes a member's place takes its partitions");
+                    "cannot be combined with --replace, because a replacement takes over partitions");
         }
         return contact == null ? null : new Join(contact, standby, replaces);
     }
@@ -147,7 +148,7 @@ public record Identity(
         try {
             return new NodeId(text);
         } catch (IllegalArgumentException e) {
-            throw sources.invalid(setting, "has a bad id: " + e.getMessage());
+            throw sources.invalid(setting, "has an invalid id: " + e.getMessage());
         }
     }
 
@@ -186,7 +187,9 @@ public record Identity(
             if (address.port() == 0) {
                 throw sources.invalid(
                         Setting.CLUSTER,
-                        "has port 0 for " + id + ": others could not find it; give a fixed port");
+                        "has port 0 for "
+                                + id
+                                + ", so other nodes could not find it; give a fixed port");
             }
             if (cluster.put(id, address) != null) {
                 throw sources.invalid(Setting.CLUSTER, "names " + id + " twice");

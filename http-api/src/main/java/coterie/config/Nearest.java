@@ -3,7 +3,7 @@ package coterie.config;
 import java.util.List;
 
 /** The known name that somebody probably meant. */
-final class Nearest {
+public final class Nearest {
 
     private Nearest() {}
 
@@ -11,7 +11,7 @@ final class Nearest {
      * The name with the fewest insertions, deletions and replacements of characters away
      * (Levenshtein, 1966).
      */
-    static String to(String given, List<String> names) {
+    public static String to(String given, List<String> names) {
         String nearest = names.getFirst();
         int least = Integer.MAX_VALUE;
         for (String name : names) {
@@ -24,7 +24,8 @@ final class Nearest {
         return nearest;
     }
 
-    static int distance(String one, String other) {
+    /** The number of characters to insert, delete or replace. */
+    public static int distance(String one, String other) {
         int[] above = new int[other.length() + 1];
         for (int j = 0; j <= other.length(); j++) {
             above[j] = j;

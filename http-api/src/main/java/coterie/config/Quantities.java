@@ -62,11 +62,11 @@ public final class Quantities {
         Long unit = matcher.matches() ? SIZES.get(matcher.group(2)) : null;
         if (unit == null) {
             throw new IllegalArgumentException(
-                    "is no size: a number and B, KiB, MiB, GiB or TiB, such as 64MiB");
+                    "is not a size: write a number and B, KiB, MiB, GiB or TiB, such as 64MiB");
         }
         BigDecimal bytes = new BigDecimal(matcher.group(1)).multiply(new BigDecimal(unit));
         if (bytes.compareTo(new BigDecimal(Long.MAX_VALUE)) > 0) {
-            throw new IllegalArgumentException("is larger than any size can be");
+            throw new IllegalArgumentException("is too large");
         }
         return bytes.longValueExact();
     }
@@ -81,7 +81,7 @@ public final class Quantities {
         Duration unit = matcher.matches() ? TIMES.get(matcher.group(2)) : null;
         if (unit == null) {
             throw new IllegalArgumentException(
-                    "is no time: a number and "
+                    "is not a duration: write a number and "
                             + String.join(", ", new TreeMap<>(TIMES).keySet())
                             + ", such as 500ms or 10s");
         }

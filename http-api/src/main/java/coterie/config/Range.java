@@ -26,7 +26,7 @@ public record Range(long least, long most, String text) {
     public static Range of(Setting setting) {
         return switch (setting) {
             case ID, REPLACE -> words("1 to 32 of `a-z`, `0-9`, `-`");
-            case DATA -> words("a folder");
+            case DATA -> words("a directory");
             case HTTP, PEER, JOIN, ADVERTISE_HTTP, ADVERTISE_PEER -> words("`HOST:PORT`");
             case CLUSTER -> words("`ID=HOST:PORT,…`");
             case ZONE -> words("1 to " + Member.MAX_ZONE_LENGTH + " characters");
@@ -71,7 +71,7 @@ public record Range(long least, long most, String text) {
                     new Range(SECOND.toMillis(), Long.MAX_VALUE, "above `hints.max-age`");
             case CONSENSUS_VOTERS, STRONG_COPIES -> new Range(3, 7, "3, 5 or 7");
             case BACKGROUND_BUDGET ->
-                    new Range(1, Long.MAX_VALUE, "`auto`, or at least `1B` a second");
+                    new Range(1, Long.MAX_VALUE, "`auto`, or at least `1B` per second");
         };
     }
 

@@ -6,186 +6,198 @@ import org.jspecify.annotations.Nullable;
 /** Every setting there is: its name in files and flags, its default, and what it means. */
 public enum Setting {
     ID("id", Topic.NODE, null, "the id of this node: 1 to 32 of a-z, 0-9 and -"),
-    DATA("data", Topic.NODE, null, "the folder that holds this node's data"),
+    DATA("data", Topic.NODE, null, "the data directory of this node"),
     HTTP(
             "http",
             Topic.NODE,
             "127.0.0.1:8101",
-            "HOST:PORT where this node serves clients; port 0 takes any that is free"),
+            "the HOST:PORT for clients; port 0 picks a free port"),
     PEER(
             "peer",
             Topic.NODE,
             null,
-            "HOST:PORT where this node listens for other nodes (default: its address in cluster)"),
+            "the HOST:PORT for other nodes (default: this node's address in cluster)"),
     CLUSTER(
             "cluster",
             Topic.MEMBERSHIP,
             null,
-            "the peer addresses of all founding members: n1=HOST:PORT,n2=HOST:PORT,…"),
+            "the peer addresses of all initial members: n1=HOST:PORT,n2=HOST:PORT,…"),
     JOIN(
             "join",
             Topic.MEMBERSHIP,
             null,
-            "HOST:PORT where any member of a running cluster listens for other nodes, to join it"),
+            "the peer address of any member of a running cluster to join"),
     STANDBY("standby", Topic.MEMBERSHIP, "false", "whether to join without partitions"),
     REPLACE(
             "replace",
             Topic.MEMBERSHIP,
             null,
-            "the id of a member whose partitions this node takes over when it joins"),
+            "the id of the member whose partitions this node takes over when it joins"),
     ZONE(
             "zone",
             Topic.NODE,
             "default",
-            "the rack or site that this node stands in; replicas are spread over zones"),
-    ADVERTISE_HTTP(
-            "advertise-http", Topic.NODE, null, "HOST:PORT that others are told instead of http"),
-    ADVERTISE_PEER(
-            "advertise-peer", Topic.NODE, null, "HOST:PORT that others are told instead of peer"),
+            "the rack or site of this node; replicas are spread across zones"),
+    ADVERTISE_HTTP("advertise-http", Topic.NODE, null, "the HOST:PORT to announce instead of http"),
+    ADVERTISE_PEER("advertise-peer", Topic.NODE, null, "the HOST:PORT to announce instead of peer"),
     PARTITIONS(
             "partitions",
             Topic.MEMBERSHIP,
             "64",
-            "partitions of the ring: a power of two up to 4096, fixed when the cluster is founded"),
+            "the number of partitions: a power of two up to 4096, fixed at bootstrap"),
     STORAGE_DURABILITY(
             "storage.durability",
             Topic.STORAGE,
             "sync",
-            "sync: writes are on disk before they are answered; async: within storage.sync-interval"),
+            "sync: writes are on disk before they are acknowledged; async: within"
+                    + " storage.sync-interval"),
     STORAGE_SYNC_INTERVAL(
             "storage.sync-interval",
             Topic.STORAGE,
             "200ms",
-            "the time between two syncs when storage.durability is async"),
+            "the time between syncs when storage.durability is async"),
     STORAGE_SHARDS(
             "storage.shards",
             Topic.STORAGE,
             null,
-            "storage shards, fixed when the data folder is made (default: one fewer than cores)"),
+            "the number of storage shards, fixed when the data directory is created (default: cores"
+                    + " minus one)"),
     STORAGE_RESERVE(
             "storage.reserve",
             Topic.STORAGE,
             "16MiB",
-            "disk space that each shard keeps, so that deletes work when the disk is full"),
+            "the disk space that each shard reserves, so that deletes work when the disk is full"),
     LIMITS_VALUE_BYTES(
-            "limits.value-bytes", Topic.LIMITS, "1MiB", "the largest value, at most 64MiB"),
-    LIMITS_SIBLINGS("limits.siblings", Topic.LIMITS, "100", "the most siblings of a key"),
+            "limits.value-bytes", Topic.LIMITS, "1MiB", "the maximum size of a value, up to 64MiB"),
+    LIMITS_SIBLINGS(
+            "limits.siblings", Topic.LIMITS, "100", "the maximum number of siblings of a key"),
     IDLE_TIMEOUT(
             "connections.idle-timeout",
             Topic.LIMITS,
             "2m",
-            "how long a client's connection may be silent before it is closed, from 61s to 24h"),
+            "how long a client connection may be idle before it is closed, from 61s to 24h"),
     SLOW_TIMEOUT(
             "connections.slow-timeout",
             Topic.LIMITS,
             "30s",
-            "the time that a client has for a request's head, and for each 4 KiB of its body"),
+            "the timeout for a request's headers, and for each 4 KiB of its body"),
     LIMITS_CONNECTIONS(
-            "limits.connections", Topic.LIMITS, "16384", "the most connections of clients"),
-    LIMITS_REQUESTS("limits.requests", Topic.LIMITS, "16384", "the most requests in flight"),
+            "limits.connections",
+            Topic.LIMITS,
+            "16384",
+            "the maximum number of client connections"),
+    LIMITS_REQUESTS(
+            "limits.requests", Topic.LIMITS, "16384", "the maximum number of requests in flight"),
     LIMITS_BYTES(
             "limits.bytes",
             Topic.LIMITS,
             "auto",
-            "the most bytes in flight, of heads, bodies, records and answers each; auto is a quarter of the heap"),
+            "the maximum bytes in flight, separately for headers, bodies, records and responses;"
+                    + " auto is a quarter of the heap"),
     LIMITS_CLIENT_PERCENT(
             "limits.client-percent",
             Topic.LIMITS,
             "75",
-            "how much of each of these three one client's address may take"),
+            "the percentage of the connection, request and byte limits that one client address may"
+                    + " use"),
     LIMITS_LISTING_KEYS(
-            "limits.listing-keys", Topic.LIMITS, "10000", "the most keys of one page of a listing"),
+            "limits.listing-keys",
+            Topic.LIMITS,
+            "10000",
+            "the maximum number of keys in a page of a listing"),
     PROBE_INTERVAL(
             "failure-detector.probe-interval",
             Topic.FAILURES,
             "1s",
-            "the time between two probes of a member"),
+            "the time between failure detector probes"),
     HINTS_ENABLED(
             "hints.enabled",
             Topic.REPAIR,
             "true",
-            "whether writes for a member that cannot be reached are kept for it as hints"),
+            "whether to use hinted handoff for writes to unreachable members"),
     HINTS_MAX_AGE(
             "hints.max-age",
             Topic.REPAIR,
             "3h",
-            "how long a hint is kept, if its write did not need it to reach W"),
+            "how long to keep a hint that did not count towards W"),
     HINTS_MAX_BYTES(
-            "hints.max-bytes", Topic.REPAIR, "1GiB", "the most bytes of hints for one member"),
+            "hints.max-bytes",
+            Topic.REPAIR,
+            "1GiB",
+            "the maximum size of the hints for one member"),
     ANTI_ENTROPY_ENABLED(
             "anti-entropy.enabled",
             Topic.REPAIR,
             "true",
-            "whether all replicas are compared at intervals, and differences repaired"),
+            "whether to run periodic anti-entropy repair"),
     ANTI_ENTROPY_INTERVAL(
             "anti-entropy.interval",
             Topic.REPAIR,
             "10m",
-            "the time from the beginning of one comparison to that of the next"),
+            "the time between the starts of two anti-entropy rounds"),
     TOMBSTONES_MIN_AGE(
             "tombstones.min-age",
             Topic.REPAIR,
             "4h",
-            "how long the mark of a deletion is kept at least; longer than hints.max-age"),
+            "the minimum age at which a tombstone is purged; must exceed hints.max-age"),
     RING_LEASE(
             "ring.lease",
             Topic.FAILURES,
             "10s",
-            "how long a member that is cut off goes on to serve strict requests; the same on all"
+            "how long an isolated member continues to serve strict requests; must be equal on all"
                     + " nodes, so stop them all to change it"),
     CONSENSUS_VOTERS(
             "consensus.voters",
             Topic.MEMBERSHIP,
             "5",
-            "how many members vote on changes of the cluster: 3, 5 or 7, if there are so many"),
+            "the maximum number of members that vote in the metadata log: 3, 5 or 7"),
     STRONG_COPIES(
             "strong.copies",
             Topic.MEMBERSHIP,
             "3",
-            "copies of each strong key: 3, 5 or 7, fixed when the cluster is founded"),
+            "the number of replicas of each strong key: 3, 5 or 7, fixed at bootstrap"),
     BACKGROUND_BUDGET(
             "background.budget",
             Topic.REPAIR,
             "auto",
-            "bytes per second for repair; auto takes what clients do not need"),
+            "bytes per second for repair; auto uses the capacity that clients leave"),
     TLS_CERT(
             "tls.cert",
             Topic.SECURITY,
             null,
-            "this node's certificate and its chain; turns on HTTPS, and mutual TLS between nodes"),
+            "this node's certificate chain; enables HTTPS, and mutual TLS between nodes"),
     TLS_KEY("tls.key", Topic.SECURITY, null, "the private key of that certificate"),
     TLS_CA(
             "tls.ca",
             Topic.SECURITY,
             null,
-            "the authorities that sign this cluster's nodes, and nothing else"),
-    TLS_CLIENT_CA(
-            "tls.client-ca",
-            Topic.SECURITY,
-            null,
-            "the authorities that sign clients' certificates"),
-    TLS_MIN_VERSION(
-            "tls.min-version", Topic.SECURITY, "1.3", "the oldest version of TLS that is accepted"),
+            "the CAs that sign this cluster's nodes and nothing else"),
+    TLS_CLIENT_CA("tls.client-ca", Topic.SECURITY, null, "the CAs that sign client certificates"),
+    TLS_MIN_VERSION("tls.min-version", Topic.SECURITY, "1.3", "the minimum TLS version"),
     SECRET_FILE(
             "secret-file",
             Topic.SECURITY,
             null,
-            "the secret by which nodes without TLS know each other; further lines are accepted, too"),
+            "the shared secret that authenticates nodes without TLS; additional lines are also"
+                    + " accepted"),
     ROLLOUT(
             "rollout",
             Topic.SECURITY,
             "require",
-            "accept, then prefer, then require bring TLS or a secret into a running cluster"),
+            "the stage of enabling TLS or a secret in a running cluster: accept, then prefer, then"
+                    + " require"),
     ROOT_TOKEN_FILE(
             "root-token-file",
             Topic.SECURITY,
             null,
-            "a token that may do everything at this node; with it, the node is never open to all"),
+            "an access token with the admin role on this node; with it, the node always requires"
+                    + " authentication"),
     LOCAL_HOSTS(
             "connections.local-hosts-only",
             Topic.SECURITY,
             "false",
-            "whether a Host header with a public name is refused, against DNS rebinding; dev says true"),
+            "whether to reject public names in the Host header, against DNS rebinding; true for"
+                    + " dev"),
     INSECURE(
             "insecure",
             Topic.SECURITY,
@@ -195,36 +207,37 @@ public enum Setting {
             "log.level",
             Topic.OPERATION,
             "info",
-            "the least level that is logged; debug has a line for each request"),
-    LOG_FORMAT("log.format", Topic.OPERATION, "text", "lines for people, or one JSON object each"),
+            "the minimum log level; debug logs every request"),
+    LOG_FORMAT("log.format", Topic.OPERATION, "text", "plain text, or one JSON object per line"),
     LOG_AUDIT_FILE(
             "log.audit-file",
             Topic.OPERATION,
             null,
-            "where the audit log goes besides standard error; a file a day, kept for 400 days"),
+            "a file for the audit log, in addition to standard error; rotated daily and kept for"
+                    + " 400 days"),
     TRACES_ENDPOINT(
             "traces.endpoint",
             Topic.OPERATION,
             null,
-            "where traces go by OTLP over HTTP, such as http://127.0.0.1:4318/v1/traces"),
+            "the OTLP/HTTP endpoint for traces, such as http://127.0.0.1:4318/v1/traces"),
     TRACES_PERCENT(
             "traces.percent",
             Topic.OPERATION,
             "1",
-            "how many of the requests without a traceparent are traced"),
+            "the percentage of requests without a traceparent that are traced"),
     UPGRADE_HOLD(
             "upgrade.hold",
             Topic.OPERATION,
             "false",
-            "whether to keep an upgrade from becoming final, so that nodes can be taken back");
+            "whether to keep an upgrade from becoming final, so that it can be rolled back");
 
     /** What settings are about. Help lists them by it. */
     public enum Topic {
-        NODE("This node and its addresses"),
-        MEMBERSHIP("Founding or joining a cluster"),
+        NODE("Node identity and addresses"),
+        MEMBERSHIP("Bootstrapping or joining a cluster"),
         STORAGE("Storage"),
-        LIMITS("Limits for clients"),
-        FAILURES("Members that fail"),
+        LIMITS("Client limits"),
+        FAILURES("Failure detection"),
         REPAIR("Repair"),
         SECURITY("Security"),
         OPERATION("Logs, traces and upgrades");

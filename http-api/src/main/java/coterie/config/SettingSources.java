@@ -58,7 +58,7 @@ public final class SettingSources {
                 names("", yaml, path.toString());
             } else if (first != null && first != JsonToken.VALUE_NULL) {
                 throw new InvalidSettingException(
-                        "config file " + path + " does not hold names and values");
+                        "config file " + path + " is not a mapping of names to values");
             }
         } catch (JsonProcessingException e) {
             throw new InvalidSettingException(
@@ -152,8 +152,9 @@ public final class SettingSources {
                     warnings.accept(
                             "the environment variable "
                                     + variable
-                                    + " is no setting; the nearest is "
-                                    + Nearest.to(variable, known));
+                                    + " is not a setting; did you mean "
+                                    + Nearest.to(variable, known)
+                                    + "?");
                 });
         return this;
     }
@@ -222,8 +223,9 @@ public final class SettingSources {
                         + name
                         + "' in "
                         + origin
-                        + "; the nearest known one is "
-                        + Nearest.to(name, known));
+                        + "; did you mean "
+                        + Nearest.to(name, known)
+                        + "?");
     }
 
     /** The known flag that is nearest to an unknown one. */

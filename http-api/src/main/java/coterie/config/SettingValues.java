@@ -96,7 +96,7 @@ record SettingValues(SettingSources sources) {
         } catch (IOException e) {
             refuse(setting, "cannot be used: " + FileProblem.reason(e));
         } catch (InvalidPathException _) {
-            refuse(setting, "cannot be the name of a file");
+            refuse(setting, "is not a valid file name");
         }
         return null;
     }

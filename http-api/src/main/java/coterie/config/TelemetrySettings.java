@@ -23,7 +23,7 @@ public record TelemetrySettings(
         if (traces != null && !isUrl(traces)) {
             values.refuse(
                     Setting.TRACES_ENDPOINT,
-                    "is not http://HOST:PORT/PATH, nor the same with https");
+                    "is not an http:// or https:// URL with a host, port and path");
         }
         return new TelemetrySettings(
                 values.word(Setting.LOG_LEVEL, "error", "warn", "info", "debug"),

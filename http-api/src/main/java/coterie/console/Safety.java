@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -47,7 +48,7 @@ public record Safety(
         }
     }
 
-    /** One sentence, and how bad it is. */
+    /** A cause and what to do about it, and how serious it is. */
     public record Reason(Verdict verdict, String text) {}
 
     /** A member; all but its state is empty where it gave no report. */
@@ -99,7 +100,11 @@ public record Safety(
                         .toList();
         List<Reason> reasons = new ArrayList<>();
         copies.forEach(n -> judgeCopies(n, ring.claimingMembers(), partitions, reasons));
-        answers.forEach((id, answer) -> judgeMember(id, answer, partitions, reasons));
+        // A missing member is the cause of other members' hints, so it comes first.
+        answers.entrySet().stream()
+                .sorted(Comparator.comparing(member -> !isMissing(member.getValue())))
+                .forEach(member ->
+                        judgeMember(member.getKey(), member.getValue(), partitions, reasons));
         reasons.sort(Comparator.comparing(Reason::verdict).reversed());
         return new Safety(
                 reasons.isEmpty() ? Verdict.SAFE : reasons.getFirst().verdict(),
@@ -157,31 +162,42 @@ public record Safety(
             reasons.add(
                     new Reason(
                             Verdict.AT_RISK,
-                            "One member holds all data, so there is no second copy."));
+                            "One member stores all data, so there is no second copy. Add members."));
         } else if (n < wanted) {
             reasons.add(
                     new Reason(
                             Verdict.DEGRADED,
-                            "Keys are to have "
-                                    + wanted
-                                    + " copies, and only "
-                                    + n
-                                    + " members hold partitions."));
+                            "Keys should have %d replicas, but only %d members store data. Add members."
+                                    .formatted(wanted, n)));
         } else if (n == 1) {
             reasons.add(
-                    new Reason(Verdict.SAFE, "Some keys have one copy, as their settings ask."));
+                    new Reason(Verdict.SAFE, "Some buckets are configured to keep only one copy."));
         }
-        long lacking = partitions.stream().filter(one -> 2 * one.sound(n) <= n).count();
-        if (lacking > 0) {
+        List<Partition> lacking = partitions.stream().filter(one -> 2 * one.sound(n) <= n).toList();
+        if (!lacking.isEmpty()) {
             reasons.add(
                     new Reason(
                             Verdict.AT_RISK,
-                            "With N = "
-                                    + n
-                                    + ", no majority of the replicas is there and verified in "
-                                    + count(lacking, "partition")
-                                    + "."));
+                            remedy(lacking, n)
+                                    + " With N = %d, no majority of the replicas is healthy in %s."
+                                            .formatted(n, count(lacking.size(), "partition"))));
         }
+    }
+
+    /** Names the members that deprive the partitions of their majority. */
+    private static String remedy(List<Partition> lacking, int n) {
+        SortedSet<String> missing = new TreeSet<>();
+        for (Partition partition : lacking) {
+            partition.replicas().stream()
+                    .limit(n)
+                    .filter(partition.missing()::contains)
+                    .forEach(missing::add);
+        }
+        return switch (missing.size()) {
+            case 0 -> "Replicas are awaiting repair. Keep all members running until it finishes.";
+            case 1 -> missing.first() + " is unavailable. Restart it, or replace it.";
+            default -> String.join(", ", missing) + " are unavailable. Restart them.";
+        };
     }
 
     private static void judgeMember(
@@ -191,6 +207,24 @@ public record Safety(
             List<Reason> reasons) {
         String name = id.value();
         long held = partitions.stream().filter(one -> one.replicas().contains(name)).count();
+        SafetyReport report = answer.report();
+        if (report != null) {
+            judgeReport(name, report, reasons);
+        } else if (isMissing(answer)) {
+            reasons.add(
+                    new Reason(
+                            held > 0 ? Verdict.DEGRADED : Verdict.SAFE,
+                            name
+                                    + " is unreachable. Restart it, or replace it. It stores a replica of "
+                                    + count(held, "partition")
+                                    + "."));
+        } else {
+            reasons.add(
+                    new Reason(
+                            Verdict.UNKNOWN,
+                            name
+                                    + " does not report its state. If it runs an older version, upgrade it."));
+        }
         long unverified =
                 partitions.stream().filter(one -> one.unverified().contains(name)).count();
         if (unverified > 0) {
@@ -200,47 +234,34 @@ public record Safety(
                             name
                                     + " may lack writes in "
                                     + count(unverified, "partition")
-                                    + " until it has been compared with the others."));
-        }
-        SafetyReport report = answer.report();
-        if (report != null) {
-            judgeReport(name, report, reasons);
-        } else if (isMissing(answer)) {
-            reasons.add(
-                    new Reason(
-                            held > 0 ? Verdict.DEGRADED : Verdict.SAFE,
-                            name
-                                    + " does not answer. It holds a replica of "
-                                    + count(held, "partition")
-                                    + "."));
-        } else {
-            reasons.add(
-                    new Reason(
-                            Verdict.UNKNOWN,
-                            name + " gives no report; it may run an older version."));
+                                    + ". Wait for anti-entropy repair."));
         }
     }
 
     private static void judgeReport(String name, SafetyReport report, List<Reason> reasons) {
         Consumer<String> degraded = text -> reasons.add(new Reason(Verdict.DEGRADED, name + text));
         if (!report.ready()) {
-            degraded.accept(" is starting or stopping.");
+            degraded.accept(" is starting or stopping. Wait for it.");
         }
         if (!report.stoppedPartitions().isEmpty()) {
-            degraded.accept(" has a shard whose disk has failed.");
+            degraded.accept(" has a shard whose disk has failed. Check the disk, then restart it.");
         }
         if (report.divergedUpdates() > 0) {
             degraded.accept(
-                    " has refused "
+                    " rejected "
                             + count(report.divergedUpdates(), "update")
-                            + " that contradicted what it holds.");
+                            + " that conflicted with its data. Keep its data directory, and report a bug.");
         }
         if (report.full()) {
-            degraded.accept(" has a full disk, and refuses writes.");
+            degraded.accept(" has a full disk and rejects writes. Add disk space, or delete data.");
         }
         for (SafetyReport.Hints hints : report.hints()) {
             degraded.accept(
-                    " keeps " + count(hints.hints(), "hint") + " for " + hints.target() + ".");
+                    " holds "
+                            + count(hints.hints(), "hint")
+                            + " for "
+                            + hints.target()
+                            + ". Delivery is automatic once that member accepts writes.");
         }
         StrongStatus strong = report.strong();
         if (strong.lostPartitions() > 0) {
@@ -250,16 +271,18 @@ public record Safety(
                             name
                                     + " finds too few replicas of the strong keys in "
                                     + count(strong.lostPartitions(), "partition")
-                                    + "."));
+                                    + ". Bring back the lost disks, or see 'coterie accept-loss --help'."));
         } else if (strong.learningPartitions() > 0) {
             degraded.accept(
                     " is fetching the strong keys of "
                             + count(strong.learningPartitions(), "partition")
-                            + ".");
+                            + ". Wait before you stop another node.");
         }
         if (strong.unrepairedKeys() > 0) {
             degraded.accept(
-                    " could not repair " + count(strong.unrepairedKeys(), "strong key") + ".");
+                    " could not repair "
+                            + count(strong.unrepairedKeys(), "strong key")
+                            + ". Check that all members can reach each other.");
         }
     }
 

@@ -68,7 +68,7 @@ final class Allowance {
         String who = whole == null ? "the node" : "this client's address";
         return Problem.of(
                         ProblemCode.OVERLOADED,
-                        who + " holds as many " + what + " as it may; try again later")
+                        who + " has reached its limit of " + what + "; try again later")
                 .with("limit", limit)
                 .withHeader("Retry-After", "1");
     }

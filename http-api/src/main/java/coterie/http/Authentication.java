@@ -57,7 +57,7 @@ final class Authentication {
         this.hashing = vertx.createSharedWorkerExecutor("bcrypt", 1);
         this.refusals =
                 Counter.builder("coterie.http.wrong.tokens")
-                        .description("Requests with a token that is wrong, or was revoked")
+                        .description("Requests with an invalid or revoked access token")
                         .register(registry);
     }
 
@@ -107,8 +107,10 @@ final class Authentication {
             throw new RequestRefused(
                     unauthorized(
                             certified.isEmpty()
-                                    ? "this cluster needs a token: send Authorization: Bearer TOKEN"
-                                    : "the certificate of '" + certified + "' has no role here"));
+                                    ? "this cluster requires an access token: send Authorization: Bearer TOKEN"
+                                    : "the certificate of '"
+                                            + certified
+                                            + "' has no role in this cluster"));
         }
         return caller;
     }
@@ -129,7 +131,7 @@ final class Authentication {
                                                 exchange.problem(
                                                         Problem.of(
                                                                         ProblemCode.OVERLOADED,
-                                                                        "too many wrong tokens have come from "
+                                                                        "too many invalid access tokens from "
                                                                                 + address)
                                                                 .withHeader("Retry-After", "1"));
                                     }
@@ -166,7 +168,7 @@ final class Authentication {
                                 exchange.resume(() ->
                                         exchange.problem(
                                                 unauthorized(
-                                                        "the token is wrong, or was revoked"))));
+                                                        "the access token is invalid or was revoked"))));
     }
 
     static Problem unauthorized(String detail) {

@@ -29,7 +29,7 @@ final class BackupRoutes {
     BackupRoutes(BackupSource source, MeterRegistry registry) {
         this.source = source;
         Gauge.builder("coterie.backup.last.timestamp.seconds", lastSeconds, AtomicLong::get)
-                .description("When the last whole backup was sent; 0 for none since the start")
+                .description("When the last complete backup was sent; 0 if none since startup")
                 .register(registry);
     }
 
@@ -65,7 +65,7 @@ final class BackupRoutes {
     private void inTurn(HttpExchange exchange, Callable<Runnable> work) {
         if (!turn.tryAcquire()) {
             throw new RequestRefused(
-                    Problem.of(ProblemCode.CONFLICT, "a backup of this node is under way"));
+                    Problem.of(ProblemCode.CONFLICT, "a backup of this node is in progress"));
         }
         Thread.ofPlatform()
                 .daemon()
@@ -123,14 +123,14 @@ final class BackupRoutes {
                         return;
                     }
                     if (hasLeft != null) {
-                        throw new IOException("the client has gone");
+                        throw new IOException("the client disconnected");
                     }
                 }
             } catch (InterruptedException _) {
                 Thread.currentThread().interrupt();
             }
             throw new IOException(
-                    "the backup is given up: its client is too slow, or the node stops or needs the space");
+                    "the backup was aborted: its client is too slow, or the node is stopping or needs the disk space");
         }
 
         private void send(Buffer piece, Queue<Boolean> left) {

@@ -88,7 +88,7 @@ final class BodyReader {
     static Problem tooLarge(String what, int limitBytes) {
         return Problem.of(
                         ProblemCode.VALUE_TOO_LARGE,
-                        what + " is larger than a value may be: at most " + limitBytes + " bytes")
+                        what + " exceeds the value size limit of " + limitBytes + " bytes")
                 .with("limit", limitBytes);
     }
 
@@ -114,7 +114,7 @@ final class BodyReader {
     private static @Nullable Problem malformed(Throwable failure) {
         return failure instanceof NumberFormatException || failure instanceof DecoderException
                 ? Problem.badRequest(
-                        "the body is not well-formed chunks (RFC 9112, §7.1): "
+                        "the body has invalid chunked encoding (RFC 9112, §7.1): "
                                 + failure.getMessage())
                 : null;
     }
@@ -134,7 +134,7 @@ final class BodyReader {
                                             + length
                                             + " bytes: "
                                             + LEAST_PROGRESS_BYTES
-                                            + " more must come within "
+                                            + " more must arrive within "
                                             + Quantities.timeText(millis)));
                     exchange.framing().hangUp();
                 };

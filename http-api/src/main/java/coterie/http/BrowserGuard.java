@@ -30,11 +30,11 @@ record BrowserGuard(boolean localHostsOnly) {
                 && !site.equals("none")
                 && !request.uri().equals("/")) {
             throw refused(
-                    "Sec-Fetch-Site is '" + site + "', but pages of other origins are not served");
+                    "Sec-Fetch-Site is '" + site + "', but cross-origin requests are not allowed");
         }
         // A proxy may have changed the Host, so the browser's own word counts where it gives one.
         if (site == null && origin != null && !isOwn(origin, request.authority())) {
-            throw refused("Origin is '" + origin + "', but pages of other origins are not served");
+            throw refused("Origin is '" + origin + "', but cross-origin requests are not allowed");
         }
         HostAndPort host = localHostsOnly ? request.authority() : null;
         if (host != null && !isLocal(host.host().toLowerCase(Locale.ROOT))) {

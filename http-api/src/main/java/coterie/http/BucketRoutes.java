@@ -50,7 +50,7 @@ final class BucketRoutes {
         return KeyPath.bucket(target.path(), PATH.length(), target.path().length());
     }
 
-    private static Map<String, Object> document(BucketProperties properties) {
+    static Map<String, Object> document(BucketProperties properties) {
         Map<String, Object> document = new LinkedHashMap<>();
         document.put("n", properties.n());
         document.put("r", count(properties.r()));
@@ -118,7 +118,10 @@ final class BucketRoutes {
         for (Map.Entry<String, JsonNode> member : document.properties()) {
             if (!MEMBERS.contains(member.getKey())) {
                 throw RequestRefused.badRequest(
-                        "the body has '" + member.getKey() + "', but a bucket has " + MEMBERS);
+                        "the body has '"
+                                + member.getKey()
+                                + "', but a bucket has only the properties "
+                                + MEMBERS);
             }
         }
         BucketProperties defaults = BucketProperties.DEFAULT;

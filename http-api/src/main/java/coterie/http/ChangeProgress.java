@@ -122,7 +122,7 @@ final class ChangeProgress {
         gauge(
                 registry,
                 "coterie.epoch",
-                "Of the ring that this node's requests go by",
+                "The epoch of the ring that this node uses",
                 view -> view.topology().epoch().value());
         gauge(
                 registry,
@@ -132,22 +132,22 @@ final class ChangeProgress {
         gauge(
                 registry,
                 "coterie.change.copies.left",
-                "Replicas to be made that are not yet verified, in the cluster",
+                "Replicas in the cluster that remain to be copied and verified",
                 _ -> ofStep(StepProgress::copiesLeft));
         gauge(
                 registry,
                 "coterie.change.waits.for",
-                "Members without whom the change does not go on, and whom this node cannot reach",
+                "Unreachable members that block the ring change",
                 _ -> ofStep(step -> waitsFor(step).size()));
         gauge(
                 registry,
                 "coterie.change.handovers.left",
-                "Partitions that members have still to hand over",
+                "Partitions that remain to be handed over",
                 _ -> told().handoversLeft());
         gauge(
                 registry,
                 "coterie.change.drops.left",
-                "Partitions that members hold no longer and have still to drop",
+                "Partitions that former replicas have yet to delete",
                 _ -> told().dropsLeft());
         gauge(
                 registry,
@@ -166,7 +166,7 @@ final class ChangeProgress {
                 _ -> told().running().size());
         for (MemberState state : MemberState.values()) {
             Gauge.builder("coterie.members", cluster, view -> count(view, state))
-                    .description("Members, by what they are")
+                    .description("Members, by state")
                     .tag("state", state.name().toLowerCase(Locale.ROOT))
                     .register(registry);
         }

@@ -48,12 +48,11 @@ final class Clients {
                 new Share(
                         new Allowance("connections", limits.connections()),
                         new Allowance("requests", limits.requests()),
-                        new Allowance("bytes of heads", limits.bytes()),
-                        new Allowance(
-                                "bytes of request bodies", Math.max(valueBytes, limits.bytes())),
-                        new Allowance("bytes of answers", limits.bytes()));
+                        new Allowance("request header bytes", limits.bytes()),
+                        new Allowance("request body bytes", Math.max(valueBytes, limits.bytes())),
+                        new Allowance("response bytes", limits.bytes()));
         Gauge.builder("coterie.http.connections", all.connections(), Allowance::used)
-                .description("Connections of clients")
+                .description("Client connections")
                 .register(registry);
         Gauge.builder(
                         "coterie.http.held.bytes",
@@ -62,11 +61,11 @@ final class Clients {
                                 held.heads().used()
                                         + held.bytesIn().used()
                                         + held.bytesOut().used())
-                .description("Bytes of requests and answers in flight")
+                .description("Bytes of requests and responses in flight")
                 .register(registry);
         this.cutOff =
                 Counter.builder("coterie.http.cut.off")
-                        .description("Connections closed since they were too many, or too slow")
+                        .description("Connections closed for being too many or too slow")
                         .register(registry);
     }
 

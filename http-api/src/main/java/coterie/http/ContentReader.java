@@ -36,11 +36,11 @@ final class ContentReader {
             throw RequestRefused.badRequest(
                     "Content-Encoding is '"
                             + encoding
-                            + "', but a value is stored as its bytes are: only identity is allowed");
+                            + "', but values are stored unchanged: only identity is allowed");
         }
         if (exchange.headers().contains(HttpHeaders.CONTENT_RANGE)) {
             throw RequestRefused.badRequest(
-                    "Content-Range is given, but a value is only written as a whole");
+                    "Content-Range is not supported: a value is always written whole");
         }
         String type = exchange.headers().get(HttpHeaders.CONTENT_TYPE);
         if (type == null || type.isEmpty()) {

@@ -97,7 +97,7 @@ public final class ContextTokens {
             Long latestMillis = bytes[0] == TIMED ? input.u64() : null;
             CausalContext context = VersionCodec.decodeContext(input);
             if (input.remaining() > 0) {
-                throw new IllegalArgumentException("has bytes behind its end");
+                throw new IllegalArgumentException("has trailing bytes");
             }
             return new Seen(context, latestMillis);
         } catch (MalformedException e) {
@@ -116,7 +116,7 @@ public final class ContextTokens {
             throw new IllegalArgumentException("is not base64url: " + e.getMessage(), e);
         }
         if (!ENCODER.encodeToString(bytes).equals(token)) {
-            throw new IllegalArgumentException("is not base64url as this cluster writes it");
+            throw new IllegalArgumentException("is not canonical base64url");
         }
         return bytes;
     }

@@ -21,12 +21,13 @@ public final class EmbeddedValue {
     public static byte[] encoded(String text, String contentType) throws IOException {
         Charset charset = MediaType.of(contentType).charset();
         if (charset == null || !charset.canEncode()) {
-            throw new IOException("the charset of '" + contentType + "' cannot be written here");
+            throw new IOException("the charset of '" + contentType + "' is not supported");
         }
         try {
             return encoded(text, charset);
         } catch (CharacterCodingException e) {
-            throw new IOException("its text has characters that '" + contentType + "' has not", e);
+            throw new IOException(
+                    "its text has characters that '" + contentType + "' cannot encode", e);
         }
     }
 

@@ -8,7 +8,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** What a node's failure is to a client. */
 final class Failures {
@@ -28,16 +30,16 @@ final class Failures {
             case Failure.StorageFull _ ->
                     Problem.of(
                             ProblemCode.INSUFFICIENT_STORAGE,
-                            "disk or map of the coordinating replica is full: nothing was written;"
-                                    + " reads and deletes go on");
+                            "the disk of the coordinating replica is full: nothing was written;"
+                                    + " delete data or add disk space");
             case Failure.NotReady notReady -> Problem.notReady(notReady.reason());
             case Failure.NoLease missing ->
                     Problem.notReady(
                             "the ring lease of "
                                     + missing.node()
-                                    + " has run out, since no leader confirmed by a majority of voters"
-                                    + " has renewed it: strict requests are refused until one does; sloppy"
-                                    + " ones go on"
+                                    + " has expired because it cannot reach a majority of the"
+                                    + " voters: restore that majority, try another node, or use a"
+                                    + " sloppy quorum"
                                     + (isWrite ? "; nothing was written" : ""));
             case Failure.Contended held -> contended(held.key(), isWrite);
             case Failure.UnknownMember unknown ->
@@ -59,9 +61,9 @@ final class Failures {
         Problem problem = problem(shown, isWrite);
         return shown instanceof Failure.QuorumNotMet
                 ? problem.advising(
-                        "a session needs a majority of the key's primaries: the same request goes on without"
-                                + " Coterie-Consistency, from stand-ins too, and with Coterie-Context never older"
-                                + " than what was seen of this key")
+                        "a session requires a majority of the key's primaries: retry without"
+                                + " Coterie-Consistency to allow fallback nodes, and send"
+                                + " Coterie-Context to avoid older values of this key")
                 : problem;
     }
 
@@ -69,7 +71,9 @@ final class Failures {
         Problem problem =
                 Problem.of(
                                 ProblemCode.CONTENDED,
-                                "the time was up at '" + key + "', which other transactions held")
+                                "timed out waiting for '"
+                                        + key
+                                        + "', which other transactions held")
                         .about(key);
         return isWrite ? problem.with("outcome", "unknown") : problem;
     }
@@ -77,7 +81,7 @@ final class Failures {
     static Problem overloaded() {
         return Problem.of(
                         ProblemCode.OVERLOADED,
-                        "the node sheds load: nothing was done; try again after a second")
+                        "the node is overloaded: nothing was done; try again in a second")
                 .withHeader("Retry-After", "1");
     }
 
@@ -86,29 +90,45 @@ final class Failures {
         for (Failure.ReplicaReport report : missed.replicas()) {
             states.put(report.replica().toString(), name(report.state()));
         }
-        String silent =
-                states.entrySet().stream()
-                        .filter(entry -> !entry.getValue().equals("ok"))
-                        .map(entry -> entry.getKey() + " " + entry.getValue())
-                        .collect(Collectors.joining(", "));
         boolean unknown = missed.outcome() == Failure.Outcome.UNKNOWN;
-        String detail =
-                missed.received()
-                        + " of "
-                        + missed.required()
-                        + " replicas required answered"
-                        + (silent.isEmpty() ? "" : "; " + silent)
-                        + (!isWrite
-                                ? ""
-                                : unknown
-                                        ? "; the write may surface later"
-                                        : "; nothing was written");
+        String outcome = unknown ? "; the write may still take effect" : "; nothing was written";
+        String detail = shortfall(missed) + (isWrite ? outcome : "") + "; see 'coterie status'";
         Problem problem =
                 Problem.of(ProblemCode.QUORUM_NOT_MET, detail)
                         .with("required", missed.required())
                         .with("received", missed.received())
                         .with("replicas", states);
         return isWrite ? problem.with("outcome", unknown ? "unknown" : "not-applied") : problem;
+    }
+
+    /**
+     * A request fails as soon as its quorum is impossible. Healthy replicas may then not have
+     * responded yet, so the number of responses would mislead.
+     */
+    private static String shortfall(Failure.QuorumNotMet missed) {
+        String causes =
+                missed.replicas().stream()
+                        .map(Failures::cause)
+                        .filter(Objects::nonNull)
+                        .collect(Collectors.joining(", "));
+        return missed.required()
+                + (missed.required() == 1 ? " replica" : " replicas")
+                + " must respond, but "
+                + (causes.isEmpty() ? "only " + missed.received() + " did" : causes);
+    }
+
+    private static @Nullable String cause(Failure.ReplicaReport report) {
+        return switch (report.state()) {
+            case OK, PENDING -> null;
+            case TIMEOUT -> report.replica() + " timed out";
+            case UNREACHABLE -> report.replica() + " is unreachable";
+            case UNVERIFIED -> report.replica() + " is awaiting repair";
+            case NO_LEASE -> report.replica() + " has no ring lease";
+            case OVERLOADED -> report.replica() + " is overloaded";
+            case FULL -> report.replica() + " has a full disk";
+            case NOT_READY -> report.replica() + " is starting or stopping";
+            case FAILED -> report.replica() + " failed";
+        };
     }
 
     private static String name(Failure.ReplicaState state) {
@@ -148,12 +168,13 @@ final class Failures {
                                     ProblemCode.TOO_MANY_SIBLINGS,
                                     "the key's siblings would have more than "
                                             + large.limitBytes()
-                                            + " bytes together: read, merge, and write with the context")
+                                            + " bytes together: read, merge, and write with the"
+                                            + " context")
                             .with("limit", large.limitBytes());
             case Change.UnknownDots _ ->
                     Problem.badRequest(
-                            "Coterie-Context claims writes that the coordinating replica never made: it is not"
-                                    + " a context that this cluster handed out");
+                            "Coterie-Context covers writes that the coordinating replica never"
+                                    + " made: read the key again to get a context from this cluster");
         };
     }
 }

@@ -53,7 +53,7 @@ public final class Gate {
     public synchronized void drain() {
         draining = true;
         if (!closed) {
-            close("the node is draining: it shuts down");
+            close("the node is draining before it shuts down; use another node");
         }
     }
 

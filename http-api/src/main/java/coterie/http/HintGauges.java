@@ -28,12 +28,12 @@ final class HintGauges {
         this.cluster = cluster;
         this.status = status;
         this.hints = gauge(registry, "coterie.hints", "Hints held, by target");
-        this.bytes = gauge(registry, "coterie.hints.bytes", "What they weigh, by target");
+        this.bytes = gauge(registry, "coterie.hints.bytes", "Bytes of hints, by target");
         this.ages =
                 gauge(
                         registry,
                         "coterie.hints.oldest.age.seconds",
-                        "Since when the oldest is kept, by target");
+                        "The age of the oldest hint, by target");
     }
 
     private static MultiGauge gauge(MeterRegistry registry, String name, String description) {

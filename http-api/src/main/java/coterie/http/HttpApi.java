@@ -215,9 +215,9 @@ public final class HttpApi {
                     case TooLongHttpHeaderException _ ->
                             Problem.of(
                                             ProblemCode.HEADERS_TOO_LARGE,
-                                            "the request's headers are too large: at most "
+                                            "the request headers exceed the limit of "
                                                     + MAX_HEADER_BYTES
-                                                    + " bytes together")
+                                                    + " bytes")
                                     .with("limit", MAX_HEADER_BYTES);
                     case null, default ->
                             Problem.badRequest(
@@ -234,6 +234,6 @@ public final class HttpApi {
 
     private static String reason(Throwable cause) {
         String message = cause == null ? null : cause.getMessage();
-        return message == null ? "its first line or a header cannot be read" : message;
+        return message == null ? "its request line or a header cannot be parsed" : message;
     }
 }

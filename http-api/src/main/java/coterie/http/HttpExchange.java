@@ -198,10 +198,7 @@ final class HttpExchange implements Completable<Void> {
         if (!isOver()) {
             response.headers().clear(); // they spoke of another answer
         }
-        problem(
-                Problem.of(
-                        ProblemCode.INTERNAL,
-                        "the node failed on this request; its log says more"));
+        problem(Problem.of(ProblemCode.INTERNAL, "internal error; see the node's log"));
     }
 
     /** Whether an answer was given, or nobody is there to read one. */

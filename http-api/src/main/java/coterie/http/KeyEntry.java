@@ -68,7 +68,8 @@ final class KeyEntry {
         while (parser.nextToken() == JsonToken.FIELD_NAME) {
             String name = parser.currentName();
             if (!allowed.contains(name) || members.containsKey(name)) {
-                throw wrong("has " + shown(name) + ", but may have " + allowed + ", each once");
+                throw wrong(
+                        "has " + shown(name) + ", but may have only " + allowed + ", each once");
             }
             members.put(name, member(name, parser, body));
         }
@@ -83,7 +84,7 @@ final class KeyEntry {
         }
         boolean isFlag = name.equals("ifAbsent") || name.equals("delete");
         if (token != (isFlag ? JsonToken.VALUE_TRUE : JsonToken.VALUE_STRING)) {
-            throw wrong(name, parser.getText(), isFlag ? "true, or left out" : "a JSON string");
+            throw wrong(name, parser.getText(), isFlag ? "true or omitted" : "a JSON string");
         }
         return parser.getText();
     }
@@ -100,11 +101,11 @@ final class KeyEntry {
                     bucket,
                     "1 to "
                             + Key.MAX_BUCKET_LENGTH
-                            + " of A-Za-z0-9._-: the name of a bucket below /v1/strong,"
-                            + " since ordinary keys take no part");
+                            + " of A-Za-z0-9._-: the name of a bucket under /v1/strong, because"
+                            + " only strong keys can take part");
         }
         if (!UTF_8.newEncoder().canEncode(key)) {
-            throw wrong("has a key with half of a surrogate pair");
+            throw wrong("has a key with an unpaired surrogate");
         }
         byte[] bytes =
                 PercentText.decodeText(key.getBytes(UTF_8), "the key of keys[" + index + "]");
@@ -121,14 +122,12 @@ final class KeyEntry {
             return isAbsent ? Condition.Absent.ABSENT : Condition.Always.ALWAYS;
         }
         if (isAbsent) {
-            throw wrong("has ifVersion and ifAbsent, but a key has one condition");
+            throw wrong("has both ifVersion and ifAbsent, but a key can have only one condition");
         }
         Version version = Version.parse(text);
         if (version == null) {
             throw wrong(
-                    "ifVersion",
-                    text,
-                    "a version as a snapshot gave it, or an ETag without its quotes");
+                    "ifVersion", text, "a version from a snapshot, or an ETag without its quotes");
         }
         return new Condition.Unchanged(version);
     }
@@ -136,7 +135,7 @@ final class KeyEntry {
     private @Nullable Value value() {
         List<String> given = VALUES.stream().filter(members::containsKey).toList();
         if (given.size() > 1) {
-            throw wrong("has " + given + ", but may have one of " + VALUES);
+            throw wrong("has " + given + ", but may have only one of " + VALUES);
         }
         if (given.isEmpty() || given.contains("delete")) {
             if (members.containsKey("contentType")) {

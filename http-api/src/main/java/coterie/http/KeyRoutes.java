@@ -102,7 +102,8 @@ final class KeyRoutes {
             return;
         }
         switch (outcome) {
-            case ReadOutcome.Read read -> ReadAnswer.write(exchange, key, read);
+            case ReadOutcome.Read read ->
+                    ReadAnswer.write(exchange, key, read, cluster.agreed().strong().areInUse());
             case Failure failure -> exchange.problem(problem(key, asked, failure, false));
         }
     }
@@ -179,7 +180,10 @@ final class KeyRoutes {
 
     private Problem problem(Key key, RequestHeaders asked, Failure failure, boolean isWrite) {
         if (!asked.isSession()) {
-            return Failures.problem(failure, isWrite);
+            Problem problem = Failures.problem(failure, isWrite);
+            return failure instanceof Failure.QuorumNotMet missed && missed.required() > 1
+                    ? problem.advising("a lower " + (isWrite ? "W" : "R") + " may succeed")
+                    : problem;
         }
         int n =
                 Math.min(
@@ -213,7 +217,7 @@ final class KeyRoutes {
             throw RequestRefused.badRequest(
                     "Coterie-Context "
                             + e.getMessage()
-                            + "; it must be one that an answer for the same bucket and key gave");
+                            + "; send the context of a response for the same bucket and key");
         }
     }
 
@@ -225,7 +229,7 @@ final class KeyRoutes {
                     name
                             + " is '"
                             + exchange.headers().get(name)
-                            + "', but only writes of strong keys, below /v1/strong, have a condition");
+                            + "', but only strong keys, under /v1/strong, support conditional writes");
         }
     }
 }

@@ -74,7 +74,8 @@ final class KeysBody {
                 parts = entries(parser, body, members);
             }
             if (parser.nextToken() != null) {
-                throw RequestRefused.badRequest("the body is not JSON: more follows its object");
+                throw RequestRefused.badRequest(
+                        "the body is not JSON: unexpected text follows the object");
             }
             if (parts.isEmpty()) {
                 throw wrongCount(0);
@@ -99,9 +100,9 @@ final class KeysBody {
                 throw RequestRefused.badRequest(
                         "keys["
                                 + count
-                                + "] names '"
+                                + "] repeats '"
                                 + part.key()
-                                + "' again, but each key may stand once");
+                                + "', but each key may appear only once");
             }
         }
         if (count > TransactionRequest.MAX_KEYS) {

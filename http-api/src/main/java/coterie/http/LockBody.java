@@ -60,7 +60,7 @@ final class LockBody {
         return RequestRefused.badRequest(
                 "token is "
                         + given
-                        + ", but must be the number from 1 on that was given with the lock");
+                        + ", but must be the positive number that was returned with the lock");
     }
 
     private static JsonNode document(byte[] body, List<String> members) {
@@ -68,7 +68,7 @@ final class LockBody {
         for (Map.Entry<String, JsonNode> member : document.properties()) {
             if (!members.contains(member.getKey())) {
                 throw RequestRefused.badRequest(
-                        "the body has '" + member.getKey() + "', but may have " + members);
+                        "the body has '" + member.getKey() + "', but may have only " + members);
             }
         }
         return document;
@@ -83,9 +83,9 @@ final class LockBody {
             throw RequestRefused.badRequest(
                     "owner is "
                             + given
-                            + ", but must be a text of 1 to "
+                            + ", but must be a string of 1 to "
                             + Take.MAX_OWNER_LENGTH
-                            + " characters, none of them a control character");
+                            + " characters without control characters");
         }
         return owner;
     }
@@ -104,7 +104,7 @@ final class LockBody {
                     name
                             + " is "
                             + given
-                            + ", but must be a time from \""
+                            + ", but must be a duration from \""
                             + text(least)
                             + "\" to \""
                             + text(most)

@@ -119,13 +119,17 @@ final class LockRoutes {
                     exchange.problem(
                             Problem.of(
                                     ProblemCode.LOST,
-                                    "the token no longer holds " + lock + ", and nobody does"));
+                                    "the fencing token no longer holds "
+                                            + lock
+                                            + ", and the lock is free"));
             case LockOutcome.UnknownToken unknown ->
                     exchange.problem(
                             unknownToken(
                                     request.name().value(), unknown.token(), unknown.newest()));
             case LockOutcome.Abandoned _ ->
-                    exchange.problem(Problem.notReady("the node stops, and waits for no lock"));
+                    exchange.problem(
+                            Problem.notReady(
+                                    "the node is stopping and cannot wait for a lock; use another node"));
             case LockOutcome.Failed failed -> {
                 meter.writeFailed(failed.failure());
                 exchange.problem(Failures.problem(failed.failure(), true));
@@ -146,8 +150,8 @@ final class LockRoutes {
         String lock = "lock '" + name + "'";
         String given =
                 newest == 0
-                        ? "nobody has ever taken " + lock
-                        : "the newest of " + lock + " is " + newest;
+                        ? lock + " has never been acquired"
+                        : "the newest token of " + lock + " is " + newest;
         return Problem.badRequest("token is " + token + ", but " + given);
     }
 }

@@ -28,7 +28,7 @@ record MemberPatch(@Nullable Integer weight, @Nullable String zone) {
         for (Map.Entry<String, JsonNode> member : document.properties()) {
             if (!MEMBERS.contains(member.getKey())) {
                 throw RequestRefused.badRequest(
-                        "the body has '" + member.getKey() + "', but may have " + MEMBERS);
+                        "the body has '" + member.getKey() + "', but may have only " + MEMBERS);
             }
         }
         JsonNode weight = document.get("weight");
@@ -60,9 +60,9 @@ record MemberPatch(@Nullable Integer weight, @Nullable String zone) {
             throw RequestRefused.badRequest(
                     "zone is "
                             + given
-                            + ", but must be a text of 1 to "
+                            + ", but must be a string of 1 to "
                             + Member.MAX_ZONE_LENGTH
-                            + " characters, none of them a control character");
+                            + " characters without control characters");
         }
         return zone.strip();
     }

@@ -172,7 +172,7 @@ final class MemberRoutes {
             throw RequestRefused.badRequest(
                     "query parameter epoch is '"
                             + epoch
-                            + "', but must be the cluster's present epoch, as /v1/cluster tells it");
+                            + "', but must be the current epoch from /v1/cluster");
         }
         Command accept = new Command.AcceptLoss(new Epoch(Long.parseLong(epoch)));
         long timeoutNanos = RequestHeaders.timeoutNanos(exchange.headers());
@@ -271,8 +271,8 @@ final class MemberRoutes {
                     Problem.of(
                             ProblemCode.CONFLICT,
                             id
-                                    + " can be reached: let it leave, so that it hands its data"
-                                    + " over; ask with force to give it up as it is"));
+                                    + " is reachable: use leave, so that it hands over its data, or"
+                                    + " use force to abandon its data"));
         }
     }
 
@@ -280,19 +280,19 @@ final class MemberRoutes {
         for (Map.Entry<String, JsonNode> member : document.properties()) {
             if (!member.getKey().equals("by")) {
                 throw RequestRefused.badRequest(
-                        "the body has '" + member.getKey() + "', but may have by alone");
+                        "the body has '" + member.getKey() + "', but may have only by");
             }
         }
         JsonNode by = document.get("by");
         if (by == null || !by.isTextual()) {
             throw RequestRefused.badRequest(
-                    "by is " + by + ", but must be the id of the standby that takes the place");
+                    "by is " + by + ", but must be the id of the standby that takes over");
         }
         NodeId taker;
         try {
             taker = new NodeId(by.textValue());
         } catch (IllegalArgumentException e) {
-            throw RequestRefused.badRequest("by is wrong: " + e.getMessage());
+            throw RequestRefused.badRequest("by is invalid: " + e.getMessage());
         }
         known(id);
         boolean isDead = force || !(id.equals(cluster.self()) || cluster.isReachable(id));
@@ -306,9 +306,9 @@ final class MemberRoutes {
             throw new RequestRefused(
                     Problem.notFound(
                             wasOne
-                                    ? id + " is no member any more"
+                                    ? id + " is no longer a member"
                                     : id
-                                            + " is no member; a node joins when it is started"
+                                            + " is not a member; a node joins when it is started"
                                             + " with --join"));
         }
         return member;

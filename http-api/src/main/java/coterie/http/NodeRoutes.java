@@ -45,9 +45,12 @@ final class NodeRoutes {
         this.meter = meter;
         this.registry = registry;
         strong.show(registry);
-        gauge("coterie.storage.keys", "Records, tombstones among them", StorageStatistics::keys);
+        gauge("coterie.storage.keys", "Records, including tombstones", StorageStatistics::keys);
         gauge("coterie.storage.used.bytes", "Bytes of pages in use", StorageStatistics::usedBytes);
-        gauge("coterie.storage.map.bytes", "Size of the maps", StorageStatistics::mapBytes);
+        gauge(
+                "coterie.storage.map.bytes",
+                "The size of LMDB's memory maps",
+                StorageStatistics::mapBytes);
         counter("coterie.storage.reads", "Reads served since start", StorageStatistics::reads);
         counter(
                 "coterie.storage.updates",
@@ -63,7 +66,7 @@ final class NodeRoutes {
                 StorageStatistics::damagedRecords);
         counter(
                 "coterie.storage.diverged.updates",
-                "Merges that contradicted what was held",
+                "Merges that conflicted with the stored record",
                 StorageStatistics::divergedUpdates);
         gauge(
                 "coterie.storage.queued.updates",
@@ -71,14 +74,14 @@ final class NodeRoutes {
                 StorageStatistics::queuedUpdates);
         gauge(
                 "coterie.storage.full.shards",
-                "Shards that refuse writes for want of space",
+                "Shards that reject writes because the disk is full",
                 shard -> shard.full() ? 1 : 0);
         gauge(
                 "coterie.storage.stopped.shards",
-                "Shards that serve nothing since their disk has failed",
+                "Shards that stopped after a disk failure",
                 shard -> shard.stopped() ? 1 : 0);
         Gauge.builder("coterie.ready", gate, g -> g.closedBecause() == null ? 1 : 0)
-                .description("1 while requests for values are taken")
+                .description("1 while the node accepts requests for values")
                 .register(registry);
     }
 

@@ -1,6 +1,7 @@
 package coterie.http;
 
 import coterie.storage.StorageStatistics;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
@@ -13,6 +14,12 @@ public interface NodeStatus {
 
     /** How long the node has run. */
     Duration uptime();
+
+    /** The size of the data directory in bytes. Blocks. */
+    long diskBytes() throws IOException;
+
+    /** The usable bytes of the file system that contains the data directory. Blocks. */
+    long freeBytes() throws IOException;
 
     /** Asks every storage shard for its counts; the listener is called on any thread, once. */
     void storage(Consumer<List<StorageStatistics>> listener);

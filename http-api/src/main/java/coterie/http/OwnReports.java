@@ -4,6 +4,7 @@ import coterie.advice.Sample;
 import coterie.console.LoadReport;
 import coterie.console.MemberReports;
 import coterie.console.SafetyReport;
+import coterie.console.StorageReport;
 import coterie.ring.PartitionId;
 import coterie.storage.ShardMap;
 import coterie.storage.StorageStatistics;
@@ -36,6 +37,7 @@ record OwnReports(Vertx vertx, HttpApi.Parts parts, RequestMeter meter, RepairRo
                 LoadReport.TOPIC,
                 () -> CompletableFuture.completedFuture(meter.load(parts.status().uptime())));
         reports.offer(SafetyReport.TOPIC, this::safety);
+        reports.offer(StorageReport.TOPIC, this::storage);
         reports.offer(SAMPLES, () -> onWorker(() -> parts.samples().get().toArray(Sample[]::new)));
         reports.offer(BUCKETS, () -> onWorker(this::buckets));
     }
@@ -50,6 +52,17 @@ record OwnReports(Vertx vertx, HttpApi.Parts parts, RequestMeter meter, RepairRo
                 all.ordinary().stream().limit(MOST_BUCKETS).toList(),
                 all.strong().stream().limit(MOST_BUCKETS).toList(),
                 Math.max(all.ordinary().size(), all.strong().size()) <= MOST_BUCKETS);
+    }
+
+    private CompletableFuture<StorageReport> storage() {
+        NodeStatus status = parts.status();
+        CompletableFuture<Long> keys = new CompletableFuture<>();
+        status.storage(
+                shards -> keys.complete(shards.stream().mapToLong(StorageStatistics::keys).sum()));
+        return keys.thenCompose(count ->
+                onWorker(() ->
+                        new StorageReport(
+                                status.version(), count, status.diskBytes(), status.freeBytes())));
     }
 
     private CompletableFuture<SafetyReport> safety() {

@@ -144,6 +144,6 @@ public final class PercentText {
                 what
                         + " has '"
                         + offender
-                        + "': a % must be followed by two hexadecimal digits, and stands for itself as %25");
+                        + "': a % must be followed by two hexadecimal digits; write a literal % as %25");
     }
 }

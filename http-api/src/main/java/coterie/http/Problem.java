@@ -43,7 +43,7 @@ public record Problem(
     static Problem methodNotAllowed(String method, String allowed) {
         return of(
                         ProblemCode.METHOD_NOT_ALLOWED,
-                        "method " + method + " does not apply here; allowed: " + allowed)
+                        "method " + method + " is not allowed here; allowed: " + allowed)
                 .withHeader("Allow", allowed);
     }
 

@@ -70,8 +70,8 @@ final class Proposals {
         } else {
             exchange.problem(
                     Problem.notReady(
-                            "the voters have not agreed yet that every member runs this version, "
-                                    + "without upgrade.hold"));
+                            "the upgrade is not final yet: every member must run this version"
+                                    + " without upgrade.hold"));
         }
     }
 
@@ -90,12 +90,15 @@ final class Proposals {
             case Decision.NotAgreed not ->
                     exchange.problem(
                             notAgreed(
-                                    "not-applied", not.why() + ": " + subject + " stays as it is"));
+                                    "not-applied",
+                                    not.why() + ": " + subject + " was not changed"));
             case Decision.Unknown _ ->
                     exchange.problem(
                             notAgreed(
                                     "unknown",
-                                    "no majority of the voters agreed in time; it may yet"));
+                                    "a majority of the voters did not agree in time; the change may"
+                                            + " still take effect, so check the status before you"
+                                            + " retry"));
         }
     }
 

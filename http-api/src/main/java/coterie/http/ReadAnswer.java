@@ -36,7 +36,8 @@ final class ReadAnswer {
 
     private ReadAnswer() {}
 
-    static void write(HttpExchange exchange, Key key, ReadOutcome.Read read) {
+    static void write(
+            HttpExchange exchange, Key key, ReadOutcome.Read read, boolean hasStrongKeys) {
         Siblings siblings = read.siblings();
         exchange.header(HttpHeaders.VARY, SELECTORS);
         evidence(exchange, read.evidence());
@@ -45,11 +46,7 @@ final class ReadAnswer {
             exchange.header(RequestHeaders.CONTEXT, token);
         }
         if (siblings.isAbsent()) {
-            exchange.problem(
-                    Problem.notFound(
-                            siblings.values().isEmpty()
-                                    ? "there is no value under '" + key + "'"
-                                    : "the value under '" + key + "' was deleted"));
+            exchange.problem(notFound(key, siblings, hasStrongKeys));
             return;
         }
         Content single =
@@ -72,6 +69,17 @@ final class ReadAnswer {
             byte[] body = ObjectDocument.toJson(key, token, siblings);
             exchange.end(single == null ? 300 : 200, OBJECT_TYPE, body);
         }
+    }
+
+    private static Problem notFound(Key key, Siblings siblings, boolean hasStrongKeys) {
+        if (!siblings.values().isEmpty()) {
+            return Problem.notFound("the value under '" + key + "' was deleted");
+        }
+        Problem absent = Problem.notFound("there is no value under '" + key + "'");
+        return hasStrongKeys
+                ? absent.advising(
+                        "if it is a strong key, read it under /v1/strong or with --strong")
+                : absent;
     }
 
     /**

@@ -76,7 +76,7 @@ record Reception(BrowserGuard browsers, Authentication authentication) {
         Credential caller = exchange.report().caller();
         if (!caller.may(role, bucket)) {
             String detail =
-                    "this needs the role "
+                    "this request requires the role "
                             + role
                             + ":"
                             + bucket

@@ -184,27 +184,27 @@ final class RepairRoutes {
         gauge(
                 registry,
                 "coterie.unverified.partitions",
-                "Pairs of node and partition that only a comparison can clear",
+                "Pairs of node and partition that await anti-entropy repair",
                 routes -> routes.whatIsUnverified().size());
         gauge(
                 registry,
                 "coterie.anti.entropy.oldest.verified.age.seconds",
-                "Since the comparison that is longest ago of those since the start",
+                "The time since the oldest successful anti-entropy repair",
                 RepairRoutes::oldestVerifiedAgeSeconds);
         gauge(
                 registry,
                 "coterie.anti.entropy.never.verified",
-                "Pairs of partition and peer not seen to be equal since the start",
+                "Pairs of partition and peer not yet compared since startup",
                 routes -> routes.latest.neverVerified());
         gauge(
                 registry,
                 "coterie.anti.entropy.untrusted.trees",
-                "Partitions whose Merkle trees are to be rebuilt",
+                "Partitions whose Merkle trees must be rebuilt",
                 routes -> routes.latest.untrustedTrees());
         gauge(
                 registry,
                 "coterie.background.bytes.per.second",
-                "What work that nobody waits for may spend",
+                "The current rate limit of background work",
                 routes -> routes.status.backgroundBytesPerSecond());
     }
 

@@ -1,11 +1,13 @@
 package coterie.http;
 
 import coterie.advice.Advice;
+import coterie.advice.Tolerance;
 import coterie.console.LoadReport;
 import coterie.console.MemberReports;
 import coterie.console.MemberReports.Answer;
 import coterie.console.Safety;
 import coterie.console.SafetyReport;
+import coterie.console.StorageReport;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.agreed.Credential;
 import coterie.replication.agreed.Grant;
@@ -26,6 +28,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +40,11 @@ import org.jspecify.annotations.Nullable;
 record ReportRoutes(ClusterView cluster, MemberReports reports, WorkerExecutor worker) {
 
     private record NodeLoad(String id, String state, @Nullable LoadReport load) {}
+
+    private record NodeStorage(String id, String state, @Nullable StorageReport storage) {}
+
+    /** Strong keys have no properties. */
+    private record Bucket(String name, boolean strong, @Nullable Map<String, Object> properties) {}
 
     private record BucketName(String name, boolean strong) {}
 
@@ -91,6 +99,20 @@ record ReportRoutes(ClusterView cluster, MemberReports reports, WorkerExecutor w
                 });
     }
 
+    void storage(HttpExchange exchange) {
+        answer(
+                exchange,
+                StorageReport.TOPIC,
+                answers -> {
+                    List<NodeStorage> nodes = new ArrayList<>();
+                    answers.forEach((id, answer) ->
+                            nodes.add(
+                                    new NodeStorage(
+                                            id.value(), answer.stateName(), answer.report())));
+                    return Map.of("nodes", nodes);
+                });
+    }
+
     /** The buckets that the caller may read. */
     void buckets(HttpExchange exchange) {
         Credential caller = exchange.report().caller();
@@ -115,11 +137,38 @@ record ReportRoutes(ClusterView cluster, MemberReports reports, WorkerExecutor w
             }
         }
         buckets.removeIf(bucket -> !caller.may(Grant.Role.READ, bucket.name()));
-        return new TreeMap<>(Map.of("buckets", buckets, "complete", isComplete));
+        return new TreeMap<>(
+                Map.of(
+                        "buckets",
+                        buckets.stream().map(this::withProperties).toList(),
+                        "complete",
+                        isComplete));
+    }
+
+    private Bucket withProperties(BucketName bucket) {
+        return new Bucket(
+                bucket.name(),
+                bucket.strong(),
+                bucket.strong()
+                        ? null
+                        : BucketRoutes.document(cluster.agreed().bucket(bucket.name())));
+    }
+
+    /** The default setting first, then those of the buckets that the caller may read. */
+    private List<Tolerance> settingsInUse(Credential caller) {
+        int members = ClusterRoutes.claimants(cluster);
+        Stream<BucketProperties> configured =
+                cluster.agreed().buckets().entrySet().stream()
+                        .filter(bucket -> caller.may(Grant.Role.READ, bucket.getKey()))
+                        .map(Map.Entry::getValue);
+        return Stream.concat(Stream.of(BucketProperties.DEFAULT), configured)
+                .map(bucket -> Tolerance.of(bucket, members))
+                .toList();
     }
 
     void advice(HttpExchange exchange, RequestTarget target) {
         Advice.Wish wish = AdviceQuery.wish(target, cluster);
+        Credential caller = exchange.report().caller();
         answer(
                 exchange,
                 OwnReports.SAMPLES,
@@ -130,6 +179,7 @@ record ReportRoutes(ClusterView cluster, MemberReports reports, WorkerExecutor w
                                         .map(Answer::report)
                                         .filter(Objects::nonNull)
                                         .flatMap(Arrays::stream)
-                                        .toList()));
+                                        .toList(),
+                                settingsInUse(caller)));
     }
 }

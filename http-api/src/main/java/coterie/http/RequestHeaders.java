@@ -115,14 +115,16 @@ record RequestHeaders(
             case "eventual" -> {
                 if (headers.contains(SESSION)) {
                     throw oneOf(
-                            CONSISTENCY, consistency, "session, or left out, beside " + SESSION);
+                            CONSISTENCY,
+                            consistency,
+                            "session or omitted when used with " + SESSION);
                 }
                 yield false;
             }
             case "linearizable" ->
                     throw RequestRefused.badRequest(
                             CONSISTENCY
-                                    + " is 'linearizable', but only strong keys, below /v1/strong, are");
+                                    + " is 'linearizable', but only strong keys, under /v1/strong, are linearizable");
             default -> throw oneOf(CONSISTENCY, consistency, "eventual or session");
         };
     }
@@ -166,7 +168,7 @@ record RequestHeaders(
     static RequestRefused noSession(String request) {
         return RequestRefused.badRequest(
                 CONSISTENCY
-                        + ": session goes with a read or a write of one key, not with "
+                        + ": session applies to a read or a write of one key, not to "
                         + request);
     }
 

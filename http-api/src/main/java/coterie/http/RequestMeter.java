@@ -69,7 +69,7 @@ final class RequestMeter {
                 byClass.add(
                         Timer.builder("coterie.http.requests")
                                 .description(
-                                        "Answers given, and the time from the request's head to the answer")
+                                        "Responses, and the time from the request headers to the response")
                                 .tag("method", method.name())
                                 .tag("status", status + "xx")
                                 .serviceLevelObjectives(
@@ -105,29 +105,29 @@ final class RequestMeter {
             byOperation.put(
                     operation,
                     Timer.builder("coterie.operation.duration")
-                            .description("The time from a request's head to its answer")
+                            .description("The time from the request headers to the response")
                             .tag("operation", operation.label())
                             .serviceLevelObjectives(bounds)
                             .register(registry));
         }
         this.overloaded =
                 Counter.builder("coterie.http.overloaded")
-                        .description("Requests answered 429, for whatever limit")
+                        .description("Requests rejected with 429")
                         .register(registry);
         Gauge.builder("coterie.http.requests.running", running, AtomicInteger::get)
-                .description("Requests that have begun and not ended")
+                .description("Requests in flight")
                 .register(registry);
         this.shed =
                 Counter.builder("coterie.http.shed")
-                        .description("Requests refused since they had waited too long to begin")
+                        .description("Requests rejected because they waited too long to start")
                         .register(registry);
         this.quorumFailures =
                 Counter.builder("coterie.http.quorum.failures")
-                        .description("Requests answered 503 quorum-not-met")
+                        .description("Requests that failed with 503 quorum-not-met")
                         .register(registry);
         this.unknownOutcomes =
                 Counter.builder("coterie.http.unknown.outcomes")
-                        .description("Writes whose client was told that their outcome is unknown")
+                        .description("Writes that were reported with an unknown outcome")
                         .register(registry);
     }
 

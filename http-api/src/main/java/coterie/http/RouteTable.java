@@ -187,6 +187,7 @@ final class RouteTable {
                         parts.cluster(), members, vertx.createSharedWorkerExecutor("reports", 1));
         routes.at("/v1/cluster/safety", on(GET, STATUS, bare(reports::safety)));
         routes.at("/v1/cluster/load", on(GET, STATUS, bare(reports::load)));
+        routes.at("/v1/cluster/storage", on(GET, STATUS, bare(reports::storage)));
         routes.at("/v1/buckets", on(GET, STATUS, bare(reports::buckets)));
         routes.at("/v1/advice", on(GET, STATUS, reports::advice));
         routes.at("/", reads(OTHER, ConsoleRoutes::file));

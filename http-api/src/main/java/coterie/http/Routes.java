@@ -79,7 +79,7 @@ final class Routes {
                                 ? "the Host header is missing"
                                 : "Host is '"
                                         + host
-                                        + "', but must be a host, and a port if need be"));
+                                        + "', but must be a host with an optional port"));
     }
 
     /**

@@ -28,12 +28,12 @@ record StrongGauges(ClusterView cluster, StrongKeys keys) {
         gauge(
                 registry,
                 "learning.partitions",
-                "Partitions whose keys are still to be fetched",
+                "Partitions whose keys remain to be fetched",
                 StrongStatus::learningPartitions);
         gauge(
                 registry,
                 "lost.partitions",
-                "Partitions of which too few replicas are left",
+                "Partitions with too few remaining replicas",
                 StrongStatus::lostPartitions);
     }
 

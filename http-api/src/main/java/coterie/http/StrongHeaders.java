@@ -45,8 +45,8 @@ final class StrongHeaders {
             if (headers.contains(name)) {
                 throw RequestRefused.badRequest(
                         name
-                                + " belongs to ordinary keys, below /v1/kv; a strong key is always"
-                                + " read and written at a majority of its primaries");
+                                + " applies only to ordinary keys, under /v1/kv; a strong key"
+                                + " always uses a majority of its primaries");
             }
         }
         String consistency = RequestHeaders.only(headers, RequestHeaders.CONSISTENCY);
@@ -70,8 +70,8 @@ final class StrongHeaders {
             if (headers.contains(name)) {
                 throw RequestRefused.badRequest(
                         name
-                                + " belongs to a request to one key; a transaction has its conditions"
-                                + " in the body and its id in the path");
+                                + " applies only to requests for one key; a transaction has its"
+                                + " conditions in the body and its id in the path");
             }
         }
     }
@@ -104,7 +104,7 @@ final class StrongHeaders {
                         + headers.get(REQUEST_ID)
                         + "', but a write of '"
                         + key
-                        + "' with another value or condition has had that id");
+                        + "' with another value or condition has already used that id");
     }
 
     /**
@@ -117,7 +117,8 @@ final class StrongHeaders {
         String noneMatch = RequestHeaders.only(headers, IF_NONE_MATCH);
         if (match != null && noneMatch != null) {
             throw RequestRefused.badRequest(
-                    "If-Match and If-None-Match are both given, but a write has one condition");
+                    "If-Match and If-None-Match are both given, but a write can have only one"
+                            + " condition");
         }
         if (match != null) {
             return new Condition.Unchanged(version(match));
@@ -139,8 +140,8 @@ final class StrongHeaders {
             throw RequestRefused.badRequest(
                     "If-Match is '"
                             + match
-                            + "', but must be one version in double quotes on a write, as ETag"
-                            + " gave it: no list, no *, no weak tag");
+                            + "', but on a write it must be one ETag in double quotes: no list, no"
+                            + " *, no weak tag");
         }
         return version;
     }
@@ -168,7 +169,7 @@ final class StrongHeaders {
                         + text
                         + "', but must be NAME=TOKEN: the lock's name, 1 to "
                         + Key.MAX_BUCKET_LENGTH
-                        + " of A-Za-z0-9._-, and its token, from 0 to "
+                        + " of A-Za-z0-9._-, and its fencing token, from 0 to "
                         + Long.MAX_VALUE);
     }
 
@@ -181,8 +182,8 @@ final class StrongHeaders {
         if (headers.contains(FENCE)) {
             throw RequestRefused.badRequest(
                     FENCE
-                            + " goes with a request to one strong key or a transaction,"
-                            + " not with an ordinary key, a listing or a snapshot");
+                            + " applies only to one strong key or a transaction, not to an ordinary"
+                            + " key, a listing or a snapshot");
         }
     }
 
@@ -198,11 +199,13 @@ final class StrongHeaders {
             fence = "this id was first sent with another " + FENCE + ", and '" + key + "' ";
         }
         return own == null || own.lock().equals(by.lock())
-                ? Problem.of(ProblemCode.FENCED, fence + "has met the token " + by.token())
+                ? Problem.of(
+                                ProblemCode.FENCED,
+                                fence + "has already seen the fencing token " + by.token())
                         .with("token", by.token())
                 : Problem.of(
                         ProblemCode.CONFLICT,
-                        fence + "is guarded by the lock '" + by.lock() + "', and by no other");
+                        fence + "is guarded by the lock '" + by.lock() + "' and accepts no other");
     }
 
     /** The entity tag of a version. */

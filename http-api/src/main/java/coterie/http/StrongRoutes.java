@@ -43,9 +43,9 @@ final class StrongRoutes {
         // The value's type is left out, so that the answer is the same where there is no value.
         if (Accepted.objectDocument(ReadAnswer.listed(exchange, HttpHeaders.ACCEPT), "")) {
             throw RequestRefused.badRequest(
-                    "Accept asks for "
+                    "Accept requests "
                             + ObjectDocument.CONTENT_TYPE
-                            + ", but a strong key has no siblings: only its value is served");
+                            + ", but a strong key has no siblings: only its value is returned");
         }
         long timeoutNanos = RequestHeaders.timeoutNanos(exchange.headers());
         Fence fence = StrongHeaders.fence(exchange.headers());
@@ -133,7 +133,9 @@ final class StrongRoutes {
             case StrongOutcome.Found found -> value(exchange, found.version(), found.content());
             case StrongOutcome.Absent _ ->
                     exchange.problem(
-                            Problem.notFound("there is no value under '" + request.key() + "'"));
+                            Problem.notFound("there is no value under '" + request.key() + "'")
+                                    .advising(
+                                            "if it is an ordinary key, read it under /v1/kv or without --strong"));
             case StrongOutcome.Changed changed -> {
                 Version version = changed.version();
                 if (version != null) {

@@ -17,7 +17,7 @@ import java.util.Set;
 record TokenRoutes(ClusterView cluster, Proposals proposals, SecuritySettings security) {
 
     private static final int MAX_BODY_BYTES = 4_096;
-    private static final String SUBJECT = "who may do what";
+    private static final String SUBJECT = "the list of tokens";
 
     /** Tells callers who they are taken for. */
     static void caller(HttpExchange exchange) {
@@ -62,9 +62,9 @@ record TokenRoutes(ClusterView cluster, Proposals proposals, SecuritySettings se
                         throw new RequestRefused(
                                 Problem.of(
                                         ProblemCode.CONFLICT,
-                                        "no client can show the certificate of '"
+                                        "no client can present the certificate of '"
                                                 + name
-                                                + "' here, since this node has no tls.client-ca"));
+                                                + "', because this node has no tls.client-ca"));
                     }
                     if (isCertificate || name.equals(Credential.ANONYMOUS)) {
                         add(exchange, wished, Map.of());
@@ -86,7 +86,7 @@ record TokenRoutes(ClusterView cluster, Proposals proposals, SecuritySettings se
         int members = body.path("certificate").isBoolean() ? 2 : 1;
         if (!body.path("roles").isArray() || body.size() != members) {
             throw RequestRefused.badRequest(
-                    "the body must have the array 'roles', may have the truth value 'certificate', and nothing else");
+                    "the body must have the array 'roles', may have the boolean 'certificate', and nothing else");
         }
         try {
             return new Credential(

@@ -97,7 +97,8 @@ record TransactionRoutes(
                     exchange.problem(
                             Problem.of(
                                     ProblemCode.ID_IN_USE,
-                                    "a transaction with other keys, conditions or values has had the id '"
+                                    "a transaction with other keys, conditions or values has"
+                                            + " already used the id '"
                                             + request.id()
                                             + "'"));
             case Failure failure -> {
@@ -105,7 +106,8 @@ record TransactionRoutes(
                 exchange.problem(
                         Failures.problem(failure, true)
                                 .advising(
-                                        "an earlier sending may count, so send the same again, to any node")
+                                        "an earlier attempt may have taken effect, so send the same"
+                                                + " request again, to any node")
                                 .with("outcome", "unknown"));
             }
         }

@@ -58,14 +58,14 @@ public final class CertificateRenewal {
             inUse = found;
             lastTrouble = "";
             LOG.info(
-                    "new connections use a certificate that ends at {}",
+                    "new connections use a certificate that expires at {}",
                     next.own().getNotAfter().toInstant());
             return true;
         } catch (IOException e) {
             if (!lastTrouble.equals(e.toString())) {
                 lastTrouble = e.toString();
                 LOG.warn(
-                        "{} is not taken up, and the certificate before it stays: {}",
+                        "{} was not loaded, and the previous certificate remains in use: {}",
                         source.cert(),
                         lastTrouble);
             }

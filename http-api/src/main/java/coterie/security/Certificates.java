@@ -89,9 +89,9 @@ public record Certificates(
                         || hasSigned(ofPeers, ofClients)) {
                     throw new IOException(
                             ca
-                                    + " trusts the authority of "
+                                    + " trusts the CA in "
                                     + clientCa
-                                    + ", so each client could join as a node");
+                                    + ", so any client could join as a node");
                 }
             }
         }

@@ -36,11 +36,11 @@ public final class Pem {
                             .map(X509Certificate.class::cast)
                             .toList();
             if (all.isEmpty()) {
-                throw new IOException("it holds no certificate");
+                throw new IOException("it contains no certificate");
             }
             return all;
         } catch (CertificateException e) {
-            throw new IOException("it holds something else than certificates in PEM", e);
+            throw new IOException("it contains something other than PEM certificates", e);
         }
     }
 
@@ -96,7 +96,7 @@ public final class Pem {
                             store.aliases().nextElement(),
                             KeyStoreHelper.DUMMY_PASSWORD.toCharArray());
         } catch (Exception e) {
-            throw new IOException("it holds no RSA or EC key in PEM without a password", e);
+            throw new IOException("it contains no unencrypted RSA or EC key in PEM", e);
         }
     }
 

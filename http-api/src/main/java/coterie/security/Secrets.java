@@ -35,9 +35,9 @@ public record Secrets(List<String> lines) {
                     || !lines.stream()
                             .allMatch(line -> line.matches("[!-~]{" + LEAST_LENGTH + ",}"))) {
                 throw new IOException(
-                        "it must hold lines of "
+                        "it must contain lines of "
                                 + LEAST_LENGTH
-                                + " or more ASCII characters without blanks, "
+                                + " or more ASCII characters without spaces, "
                                 + MOST_BYTES
                                 + " bytes at most");
             }

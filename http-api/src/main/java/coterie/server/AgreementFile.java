@@ -47,7 +47,7 @@ final class AgreementFile implements StateStore {
      * @param mailbox where it is told that a state is durable
      */
     AgreementFile(DurableFile file, Content content, Mailbox mailbox) {
-        this.saved = new SavedState(file, "the node's part in the cluster's agreement", mailbox);
+        this.saved = new SavedState(file, "the cluster metadata file", mailbox);
         this.content = content;
     }
 
@@ -62,16 +62,14 @@ final class AgreementFile implements StateStore {
                 case DurableFile.Sound sound -> decode(sound.bytes());
                 case DurableFile.Damaged _ -> {
                     LOG.warn(
-                            "what this node knew of the cluster's agreement is damaged;"
-                                    + " it learns it anew from the others");
+                            "this node's cluster metadata is corrupt; it will be fetched from the other members");
                     yield null;
                 }
                 case DurableFile.Absent _ -> null;
             };
         } catch (MalformedException e) {
             throw new StartException(
-                    "the data folder's file about the cluster's agreement cannot be read by this"
-                            + " program: "
+                    "this version cannot read the cluster metadata file in the data directory: "
                             + e.getMessage(),
                     e);
         } catch (IOException e) {
@@ -95,8 +93,7 @@ final class AgreementFile implements StateStore {
 
     private static StartException unusable(IOException e) {
         return new StartException(
-                "the data folder's file about the cluster's agreement cannot be used: "
-                        + e.getMessage(),
+                "the cluster metadata file in the data directory cannot be used: " + e.getMessage(),
                 e);
     }
 

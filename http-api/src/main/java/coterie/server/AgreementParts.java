@@ -87,13 +87,13 @@ final class AgreementParts implements AgreementListener {
             events.put(
                     event,
                     Counter.builder("coterie.consensus.events")
-                            .description("What was rare in agreeing on the cluster's log, by kind")
+                            .description("Events of the metadata log, by kind")
                             .tag("event", event.name().toLowerCase(Locale.ROOT).replace('_', '-'))
                             .register(registry));
         }
         this.notUnderstood =
                 Counter.builder("coterie.consensus.not.understood")
-                        .description("Commands and snapshots that this program cannot read")
+                        .description("Commands and snapshots that this version cannot read")
                         .register(registry);
         this.loop = transport.shards().getFirst();
         this.file = new AgreementFile(storage.agreement(), found, loop.mailbox());
@@ -152,7 +152,8 @@ final class AgreementParts implements AgreementListener {
             } catch (IOException e) {
                 // The other members refuse an older program in any case.
                 LOG.warn(
-                        "the data folder's label cannot be renewed yet: {}", FileProblem.reason(e));
+                        "the data directory's label cannot be updated yet: {}",
+                        FileProblem.reason(e));
             }
         }
         followMembers(state);
@@ -246,7 +247,7 @@ final class AgreementParts implements AgreementListener {
 
     @Override
     public void notUnderstood(String why) {
-        LOG.warn("passed over in the cluster's log: {}", why);
+        LOG.warn("skipped in the metadata log: {}", why);
         notUnderstood.increment();
     }
 }

@@ -97,7 +97,7 @@ public record BackupFile(Path path, Manifest manifest, Snapshot agreement, Agree
             int format = JSON.readTree(json).path("format").asInt();
             if (format != FORMAT) {
                 throw new IOException(
-                        "it has format " + format + ", and this program knows " + FORMAT);
+                        "it has format " + format + ", but this version supports format " + FORMAT);
             }
             Snapshot agreement = AgreementFile.decode(bytes(path, AGREEMENT)).state().snapshot();
             return new BackupFile(
@@ -124,7 +124,7 @@ public record BackupFile(Path path, Manifest manifest, Snapshot agreement, Agree
     private static IOException unusable(Path path, Exception e) {
         return new IOException(
                 path
-                        + " is no whole backup: "
+                        + " is not a complete backup: "
                         + (e instanceof IOException failure
                                 ? FileProblem.reason(failure)
                                 : e.getMessage()),
@@ -158,7 +158,7 @@ public record BackupFile(Path path, Manifest manifest, Snapshot agreement, Agree
             rows.read(in);
             in.transferTo(OutputStream.nullOutputStream());
             if (in.getChecksum().getValue() != entry.getCrc()) {
-                throw new IOException(name + " does not pass its checksum");
+                throw new IOException(name + " has a wrong checksum");
             }
         }
     }

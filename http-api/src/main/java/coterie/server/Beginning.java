@@ -71,8 +71,8 @@ record Beginning(
         }
         if (join != null && founds) {
             throw new StartException(
-                    "--cluster and --join do not go together: the one founds a cluster, the other"
-                            + " joins one that runs");
+                    "--cluster and --join cannot be combined: --cluster bootstraps a cluster, and"
+                            + " --join joins a running one");
         }
         if (join != null) {
             return joined(identity, join, folder, guard);
@@ -82,14 +82,14 @@ record Beginning(
         }
         throw new StartException(
                 cluster == null
-                        ? "data folder "
+                        ? "data directory "
                                 + identity.data()
-                                + " is empty: give --cluster to found a cluster, or --join to join"
-                                + " one that runs"
-                        : "data folder "
+                                + " is empty: give --cluster to bootstrap a cluster, or --join to"
+                                + " join a running one"
+                        : "data directory "
                                 + identity.data()
-                                + " does not say any more what its cluster agreed on: give --join"
-                                + " with the address of another member, who will");
+                                + " has lost its cluster metadata: give --join with the address of"
+                                + " another member to fetch it");
     }
 
     /**
@@ -104,7 +104,7 @@ record Beginning(
         Beginning unchanged = new Beginning(cluster, known, partitioner, false, founds);
         if (identity.join() != null) {
             LOG.info(
-                    "--join is ignored: data folder {} belongs to a member of the cluster {}",
+                    "--join is ignored: data directory {} already belongs to the cluster {}",
                     identity.data(),
                     cluster);
         }
@@ -129,9 +129,7 @@ record Beginning(
             ClusterId other = ClusterId.of(told, partitioner.partitions());
             return new Beginning(other, known, partitioner, false, founds);
         }
-        LOG.warn(
-                "--cluster is ignored but for where members are found: {}",
-                difference(told, members));
+        LOG.warn("--cluster is used only to locate members: {}", difference(told, members));
         return unchanged;
     }
 
@@ -153,7 +151,7 @@ record Beginning(
             parts.add("it lacks the members " + lacking);
         }
         if (!strange.isEmpty()) {
-            parts.add("it names " + strange + ", and no such members are there now");
+            parts.add("it names " + strange + ", which are not current members");
         }
         return String.join("; ", parts);
     }
@@ -173,23 +171,23 @@ record Beginning(
         if (!others.isEmpty()) {
             throw mixed(
                     identity,
-                    "what it says of its cluster's agreement is from before "
+                    "its cluster metadata predates the join of "
                             + others
-                            + " joined. Put back a copy of the whole folder; or delete the file"
-                            + " coterie.agreement there, and give --join with the address of"
-                            + " another member, who will tell");
+                            + ". Restore a copy of the whole directory, or delete its file"
+                            + " coterie.agreement and give --join with the address of another"
+                            + " member");
         }
         if (!lives.own().isEmpty() && folder.lacksShards()) {
             throw mixed(
                     identity,
-                    "the node has run before, and shards are missing. Put back a copy of the whole"
-                            + " folder, or start with an empty one; to go on with what is left,"
-                            + " delete the file coterie.lives there");
+                    "the node has run before, but shards are missing. Restore a copy of the whole"
+                            + " directory, or start with an empty one. To continue with the remaining"
+                            + " data, delete its file coterie.lives");
         }
     }
 
     private static StartException mixed(Identity identity, String how) {
-        return new StartException("data folder " + identity.data() + " is not of one time: " + how);
+        return new StartException("data directory " + identity.data() + " is inconsistent: " + how);
     }
 
     private static Beginning founding(Identity identity, Settings settings, ClaimedFolder folder)
@@ -211,7 +209,7 @@ record Beginning(
         NodeId node = folder.node();
         if (node != null && !node.equals(identity.id())) {
             throw new StartException(
-                    "data folder " + identity.data() + " belongs to the node " + node);
+                    "data directory " + identity.data() + " belongs to the node " + node);
         }
         JoinAnswer.Joined joined = Joining.ask(identity, join, folder.cluster(), guard);
         return begun(folder, joined.cluster(), new TreeMap<>(), joined.log());
@@ -239,8 +237,7 @@ record Beginning(
             return AgreedCodec.decodeState(state.snapshot().state().toArray());
         } catch (MalformedException e) {
             throw new StartException(
-                    "what the cluster agreed on cannot be read by this program: " + e.getMessage(),
-                    e);
+                    "this version cannot read the cluster metadata: " + e.getMessage(), e);
         }
     }
 }

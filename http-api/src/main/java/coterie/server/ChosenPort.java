@@ -24,7 +24,8 @@ final class ChosenPort {
             socket.bind(new InetSocketAddress(http.host(), 0));
             return identity.servedAt(socket.getLocalPort());
         } catch (IOException e) {
-            throw new StartException("cannot serve clients at " + http + ": " + e.getMessage(), e);
+            throw new StartException(
+                    "cannot listen for clients at " + http + ": " + e.getMessage(), e);
         }
     }
 }

@@ -75,7 +75,7 @@ public final class ClusterRecovery implements AutoCloseable {
 
     private void addFolder(Path path) throws StartException {
         if (!Files.isDirectory(path)) {
-            throw new StartException("there is no folder " + path);
+            throw new StartException("there is no directory " + path);
         }
         ClaimedFolder claim;
         try {
@@ -88,14 +88,14 @@ public final class ClusterRecovery implements AutoCloseable {
         NodeId node = claim.node();
         AgreementFile.Content content = AgreementFile.find(claim.agreement());
         if (cluster == null || node == null) {
-            throw new StartException(path + " is no node's data folder");
+            throw new StartException(path + " is not a data directory");
         }
         if (content == null) {
             throw new StartException(
                     path
-                            + " has no sound file about the cluster's agreement: leave it out; "
+                            + " has no valid cluster metadata file: omit it; "
                             + node
-                            + " learns from the others once they agree again");
+                            + " will fetch the metadata from the others after the recovery");
         }
         add(cluster, node, path, true, content);
     }
@@ -104,14 +104,13 @@ public final class ClusterRecovery implements AutoCloseable {
         try {
             Input in = new Input(read(path));
             if (!in.text().equals(EXPORT_TITLE)) {
-                throw new StartException(path + " is no file that recover --export has written");
+                throw new StartException(path + " was not written by recover --export");
             }
             ClusterId cluster = new ClusterId(in.text());
             NodeId node = new NodeId(in.text());
             add(cluster, node, path, false, AgreementFile.decode(in.bytes(in.remaining())));
         } catch (MalformedException | IllegalArgumentException e) {
-            throw new StartException(
-                    path + " cannot be read by this program: " + e.getMessage(), e);
+            throw new StartException("this version cannot read " + path + ": " + e.getMessage(), e);
         }
     }
 
@@ -122,9 +121,7 @@ public final class ClusterRecovery implements AutoCloseable {
                 case DurableFile.Absent _ -> throw new StartException("there is no file " + path);
                 case DurableFile.Damaged _ ->
                         throw new StartException(
-                                path
-                                        + " is damaged, or no file that recover --export has"
-                                        + " written");
+                                path + " is corrupt, or was not written by recover --export");
             };
         } catch (IOException e) {
             throw unusable(path, e);
@@ -135,7 +132,7 @@ public final class ClusterRecovery implements AutoCloseable {
         Path name = path.getFileName();
         Path folder = path.toAbsolutePath().getParent();
         if (name == null || folder == null || Files.isDirectory(path)) {
-            throw new StartException(path + " is no file");
+            throw new StartException(path + " is not a file");
         }
         return new DurableFile(folder, name.toString());
     }
@@ -158,7 +155,7 @@ public final class ClusterRecovery implements AutoCloseable {
         Known twice = known.put(node, new Known(survivor, content));
         if (twice != null) {
             throw new StartException(
-                    path + " is of " + node + ", and so is " + twice.survivor().path());
+                    path + " belongs to " + node + ", and so does " + twice.survivor().path());
         }
     }
 
@@ -207,7 +204,8 @@ public final class ClusterRecovery implements AutoCloseable {
      */
     public void export(Path path) throws StartException {
         if (known.size() != 1) {
-            throw new StartException("one node is exported to a file, not " + known.size());
+            throw new StartException(
+                    "only one node can be exported to a file, not " + known.size());
         }
         export(known.firstEntry().getValue(), file(path));
     }

@@ -25,7 +25,7 @@ final class CollectionMark {
     private boolean isSaving;
 
     CollectionMark(DurableFile file, Duration minAge, ShardLoop loop) {
-        this.saved = new SavedState(file, "when the node last forgot a deletion", loop.mailbox());
+        this.saved = new SavedState(file, "the time of the last tombstone purge", loop.mailbox());
         this.loop = loop;
         this.minAgeMillis = minAge.toMillis();
         if (read(file) instanceof DurableFile.Sound sound

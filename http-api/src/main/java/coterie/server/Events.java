@@ -39,7 +39,7 @@ final class Events implements EventListener {
             LongAdder count = new LongAdder();
             counts.put(event, count);
             FunctionCounter.builder("coterie.events", count, LongAdder::sum)
-                    .description("What the node's shards did, by kind")
+                    .description("Shard events, by kind")
                     .tag("event", event.name().toLowerCase(Locale.ROOT).replace('_', '-'))
                     .register(registry);
         }
@@ -52,9 +52,9 @@ final class Events implements EventListener {
         }
         if (event == Event.FOLDER_ROLLED_BACK) {
             LOG.warn(
-                    "the data folder is older than what other members remember of this node: it was put"
-                            + " back from a copy, or rolled back; it is compared with them before it"
-                            + " counts for strict reads");
+                    "the data directory is older than the state that other members remember: it was"
+                            + " restored from a copy or rolled back. The node does not count for strict"
+                            + " reads until it has been repaired");
         }
         LongAdder count = counts.get(event);
         if (count != null) {
@@ -80,7 +80,7 @@ final class Events implements EventListener {
                 transport,
                 registry,
                 "coterie.peer.bytes.in",
-                "Bytes received from peers, handshakes among them",
+                "Bytes received from peers, including handshakes",
                 TransportStatistics::bytesIn);
         counter(
                 transport,
@@ -92,13 +92,13 @@ final class Events implements EventListener {
                 transport,
                 registry,
                 "coterie.peer.writes",
-                "Writes to peers' sockets, each of one message or more",
+                "Writes to peer sockets, each with one or more messages",
                 TransportStatistics::writes);
         counter(
                 transport,
                 registry,
                 "coterie.peer.malformed.frames",
-                "Frames that were no message, or too long; each closed its connection",
+                "Malformed or oversized frames; each closed its connection",
                 TransportStatistics::malformedFrames);
         counter(
                 transport,
@@ -116,7 +116,7 @@ final class Events implements EventListener {
                 transport,
                 registry,
                 "coterie.peer.refused.handshakes",
-                "Connections of peers that this node refused",
+                "Peer connections that this node rejected",
                 statistics ->
                         statistics.refusedHandshakes().values().stream()
                                 .mapToLong(Long::longValue)

@@ -78,10 +78,10 @@ final class Farewells implements PeerListener {
             say(
                     leaves ? Farewell.Kind.IN_ORDER : Farewell.Kind.GIVEN_UP,
                     leaves
-                            ? self + " has left the cluster, and its data are handed over"
+                            ? self + " has left the cluster and handed over its data"
                             : self
-                                    + " is no member of the cluster any more: it has left, or was"
-                                    + " removed, and its name is never given again");
+                                    + " is no longer a member of the cluster: it has left or was"
+                                    + " removed, and its id cannot be reused");
         }
         known = state;
     }
@@ -158,11 +158,11 @@ final class Farewells implements PeerListener {
         if (!isLetIn && known.membership().epoch().equals(Epoch.FIRST)) {
             say(
                     Farewell.Kind.FORGETFUL,
-                    "the data folder of %1$s was empty, but its cluster is not new: %2$s"
+                    "the data directory of %1$s was empty, but its cluster is not new: %2$s"
                                     .formatted(node.self(), stranger)
-                            + " goes by its epoch "
+                            + " is at epoch "
                             + epoch
-                            + ". Start with an empty folder, and --join with the peer"
+                            + ". Start with an empty data directory, and --join with the peer"
                             + " address of "
                             + stranger);
         }

@@ -59,8 +59,8 @@ final class Joining {
             Identity identity, Identity.Join join, @Nullable ClusterId cluster, PeerGuard guard)
             throws StartException {
         // Once it is a member the others rely on it, so it should be able to start.
-        mustBeFree(identity.peer(), "hear peers");
-        mustBeFree(identity.http(), "serve clients");
+        mustBeFree(identity.peer(), "listen for peers");
+        mustBeFree(identity.http(), "listen for clients");
         JoinRequest request = request(identity, join, cluster);
         Joining joining = new Joining(join.contact(), JoinCodec.encode(request), guard);
         Vertx vertx = Loops.vertx(1);
@@ -112,10 +112,7 @@ final class Joining {
                 }
             }
             if (!trouble.equals(said)) {
-                LOG.info(
-                        "cannot join yet, and asks again for {} min: {}",
-                        PATIENCE.toMinutes(),
-                        trouble);
+                LOG.info("cannot join yet; retrying for {} min: {}", PATIENCE.toMinutes(), trouble);
                 said = trouble;
             }
             Thread.sleep(PAUSE);
@@ -132,8 +129,7 @@ final class Joining {
             return JoinCodec.decodeAnswer(answer);
         } catch (MalformedException e) {
             throw new StartException(
-                    "cannot join: " + contact + " answers what makes no sense: " + e.getMessage(),
-                    e);
+                    "cannot join: " + contact + " sent an invalid response: " + e.getMessage(), e);
         } catch (ExecutionException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();
             if (cause instanceof StrangerCall.Failure failure
@@ -143,7 +139,9 @@ final class Joining {
                         JoinAnswer.Reason.NOT_AGREED, String.valueOf(failure.getMessage()));
             }
             throw new StartException(
-                    "cannot join: " + cause.getMessage() + "; the same command may be given again",
+                    "cannot join: "
+                            + cause.getMessage()
+                            + "; it is safe to run the same command again",
                     cause);
         }
     }

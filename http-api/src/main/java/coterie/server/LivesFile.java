@@ -22,7 +22,7 @@ final class LivesFile {
      * @param mailbox of the first shard
      */
     LivesFile(DurableFile file, long life, Mailbox mailbox) throws StartException {
-        this.saved = new SavedState(file, "what the node remembers of members' lives", mailbox);
+        this.saved = new SavedState(file, "the record of member restarts", mailbox);
         this.memory = new Memory(life, find(file), saved);
     }
 
@@ -31,20 +31,19 @@ final class LivesFile {
         try {
             return switch (file.read()) {
                 case DurableFile.Sound sound -> Lives.decode(sound.bytes());
-                case DurableFile.Damaged _ -> nothing("it is damaged");
+                case DurableFile.Damaged _ -> nothing("it is corrupt");
                 case DurableFile.Absent _ -> Lives.NONE;
             };
         } catch (MalformedException e) {
             return nothing(String.valueOf(e.getMessage()));
         } catch (IOException e) {
             throw new StartException(
-                    "the data folder's file about members' lives cannot be read: " + e.getMessage(),
-                    e);
+                    "cannot read coterie.lives in the data directory: " + e.getMessage(), e);
         }
     }
 
     private static Lives nothing(String why) {
-        LOG.warn("the data folder's file about members' lives is passed over: {}", why);
+        LOG.warn("ignoring coterie.lives in the data directory: {}", why);
         return Lives.NONE;
     }
 

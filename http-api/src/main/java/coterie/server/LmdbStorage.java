@@ -86,7 +86,7 @@ final class LmdbStorage implements Storage {
         return e instanceof FolderRefusedException
                 ? new StartException(String.valueOf(e.getMessage()), e)
                 : new StartException(
-                        "data folder "
+                        "data directory "
                                 + identity.data()
                                 + " cannot be used: "
                                 + FileProblem.reason(e),

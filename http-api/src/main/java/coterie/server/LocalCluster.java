@@ -118,7 +118,7 @@ public final class LocalCluster {
                 return first;
             }
         }
-        throw new StartException("no " + count + " free ports in a row for clients");
+        throw new StartException("there are no " + count + " consecutive free ports for clients");
     }
 
     private static boolean isFree(int port) {

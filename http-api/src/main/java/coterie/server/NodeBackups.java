@@ -43,7 +43,8 @@ record NodeBackups(
         try (FolderImage image = storage.image()) {
             if (ring.isEmpty() || !ring.equals(ringOf(cluster.agreed()))) {
                 throw new IOException(
-                        "the ring is changing, so the backups of its members would not fit together");
+                        "the ring is changing, so the backups of its members would be inconsistent;"
+                                + " try again after the change");
             }
             long verifiedMillis =
                     compared.neverVerified() > 0 ? 0 : compared.oldestVerifiedAtMillis();

@@ -69,7 +69,7 @@ final class NodeSecurity {
                                                 .getNotAfter()
                                                 .toInstant()
                                                 .getEpochSecond())
-                .description("When the node's certificate ends; 0 without TLS")
+                .description("When the node's certificate expires; 0 without TLS")
                 .register(registry);
     }
 
@@ -77,7 +77,8 @@ final class NodeSecurity {
     void start(Vertx vertx, HttpSide http, AgreedState agreed) {
         if (needsTokens && agreed.credentials().isEmpty()) {
             LOG.warn(
-                    "whoever reaches the clients' port may do everything, until 'coterie token create' makes a token");
+                    "anybody who can reach the HTTP port has full access until 'coterie token"
+                            + " create' creates an access token");
         }
         CertificateRenewal renewal = certificates;
         if (renewal != null) {
@@ -91,7 +92,8 @@ final class NodeSecurity {
                                                     : Future.<Void>succeededFuture())
                                     .onFailure(failure ->
                                             LOG.warn(
-                                                    "clients are still shown the certificate before",
+                                                    "clients still receive the previous"
+                                                            + " certificate",
                                                     failure)));
         }
     }

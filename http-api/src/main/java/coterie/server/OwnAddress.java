@@ -40,9 +40,7 @@ record OwnAddress(HostPort listens, @Nullable HostPort listed, HostPort found) {
                     Objects.requireNonNullElse(identity.advertiseHttp(), identity.http()));
         } catch (IOException e) {
             throw new StartException(
-                    "the data folder's file about this node's address cannot be used: "
-                            + e.getMessage(),
-                    e);
+                    "cannot use coterie.address in the data directory: " + e.getMessage(), e);
         }
     }
 
@@ -53,7 +51,7 @@ record OwnAddress(HostPort listens, @Nullable HostPort listed, HostPort found) {
         try {
             file.write(now.toString().getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
-            LOG.warn("where this node is found cannot be written down", e);
+            LOG.warn("cannot save this node's address", e);
         }
     }
 

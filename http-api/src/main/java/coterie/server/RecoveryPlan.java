@@ -51,7 +51,7 @@ public record RecoveryPlan(
         Survivor longest = longest(survivors);
         AgreedState state = longest.knows().state();
         if (state == null) {
-            throw new StartException("none of these nodes has heard of its cluster's agreement");
+            throw new StartException("none of these nodes has cluster metadata");
         }
         SortedSet<NodeId> absent = new TreeSet<>(state.membership().states().keySet());
         List<NodeId> here = new ArrayList<>();
@@ -62,14 +62,14 @@ public record RecoveryPlan(
                         survivor.node()
                                 + " ("
                                 + survivor.path()
-                                + ") is no member any more: it has no say, leave it out");
+                                + ") is no longer a member: omit it");
             }
             if (survivor.isHere()) {
                 here.add(survivor.node());
             }
         }
         if (here.isEmpty()) {
-            throw new StartException("no data folder is given in which the cluster could go on");
+            throw new StartException("none of the given data directories can continue the cluster");
         }
         refuseIfTheyAgree(survivors, longest);
         return new RecoveryPlan(
@@ -92,11 +92,11 @@ public record RecoveryPlan(
         if (!survivor.goesWith(longest)) {
             throw new StartException(
                     survivor.path()
-                            + " is of the cluster "
+                            + " belongs to the cluster "
                             + survivor.knownAs()
-                            + ", and "
+                            + ", but "
                             + longest.path()
-                            + " of the cluster "
+                            + " belongs to the cluster "
                             + longest.knownAs());
         }
     }
@@ -114,11 +114,12 @@ public record RecoveryPlan(
         }
         if (votes >= knows.voters().majority()) {
             throw new StartException(
-                    votes
-                            + " of these nodes vote, of "
+                    "these nodes include "
+                            + votes
+                            + " of the voters "
                             + knows.voters().nodes()
-                            + ": that is a majority. Start them, and they agree again by themselves;"
-                            + " nothing was changed");
+                            + ", which is a majority. Start them, and the cluster recovers by"
+                            + " itself; nothing was changed");
         }
     }
 

@@ -43,7 +43,8 @@ public final class Restore {
 
     private static final int VOTERS = 3;
     private static final String INSTEAD =
-            "; start the node on an empty folder with --join, or restore with --whole-cluster";
+            "; start the node with an empty data directory and --join, or restore with"
+                    + " --whole-cluster";
 
     private static final Comparator<BackupFile> BY_AGREEMENT =
             Comparator.comparing((BackupFile one) -> one.agreed().membership().epoch())
@@ -64,23 +65,24 @@ public final class Restore {
             BackupSource.Horizon horizon = other.getValue();
             if (!backup.mayBeOf(horizon.cluster()) || !horizon.ring().equals(manifest.ring())) {
                 throw new IOException(
-                        "the backup is of another cluster, or the ring has changed since"
+                        "the backup belongs to another cluster, or the ring has changed since"
                                 + INSTEAD);
             }
             if (horizon.hasTokens() && backup.agreed().credentials().isEmpty()) {
                 throw new IOException(
-                        "the backup is from before the first token, and its node could be open to all"
+                        "the backup predates the first access token, so its node could run without"
+                                + " authentication"
                                 + INSTEAD);
             }
             if (mayBringBack(manifest, horizon)) {
                 throw new IOException(
                         "the backup of "
                                 + Instant.ofEpochMilli(manifest.takenAtMillis())
-                                + " may lack deletions that "
+                                + " may lack tombstones that "
                                 + other.getKey()
-                                + " has forgotten by "
+                                + " had purged by "
                                 + Instant.ofEpochMilli(horizon.collectedAtMillis())
-                                + ", and their values would come back"
+                                + ", so deleted values would reappear"
                                 + INSTEAD);
             }
         }
@@ -117,7 +119,7 @@ public final class Restore {
             BackupFile twice = byNode.put(backup.manifest().node(), backup);
             if (twice != null) {
                 throw new IOException(
-                        twice.path() + " and " + backup.path() + " are of the same node");
+                        twice.path() + " and " + backup.path() + " are backups of the same node");
             }
             for (BackupFile other : backups) {
                 ClusterId id = other.agreed().id();
@@ -127,7 +129,7 @@ public final class Restore {
                             backup.path()
                                     + " and "
                                     + other.path()
-                                    + " are of different clusters or rings");
+                                    + " are backups of different clusters or rings");
                 }
             }
         }
@@ -135,7 +137,7 @@ public final class Restore {
         AgreedState was = newest.agreed();
         if (!was.membership().states().containsKey(node)) {
             throw new IOException(
-                    node + " is none of the members " + was.membership().states().keySet());
+                    node + " is not one of the members " + was.membership().states().keySet());
         }
         String all =
                 byNode.values().stream()
@@ -179,7 +181,7 @@ public final class Restore {
             warnings.add(
                     "there is no backup of "
                             + lacking
-                            + "; restore them by the same command, and they start without data");
+                            + "; restore them with the same command, and they start without data");
         }
         LongSummaryStatistics taken =
                 backups.stream()
@@ -190,14 +192,15 @@ public final class Restore {
                         + Instant.ofEpochMilli(taken.getMin())
                         + " to "
                         + Instant.ofEpochMilli(taken.getMax())
-                        + "; writes and deletes of that time may or may not count");
+                        + "; writes and deletes in that period may or may not be included");
         if (agreed.strong().areInUse()) {
             warnings.add(
-                    "transactions of that time may count in part, and locks give their later tokens again");
+                    "transactions in that period may be included partially, and locks will reissue"
+                            + " later fencing tokens");
         }
         if (!agreed.credentials().isEmpty()) {
             warnings.add(
-                    "these tokens are valid, also those that were revoked since: "
+                    "these access tokens are valid, including any that were revoked since: "
                             + agreed.credentials().keySet());
         }
         return warnings;
@@ -218,7 +221,7 @@ public final class Restore {
         }
         try (Stream<Path> files = Files.list(Files.createDirectories(folder))) {
             if (files.anyMatch(file -> !file.endsWith("lost+found") && !file.endsWith("lock"))) {
-                throw new IOException(folder + " is not empty, and nothing is overwritten");
+                throw new IOException(folder + " is not empty; nothing was overwritten");
             }
         }
         try (ClaimedFolder claimed = ClaimedFolder.claim(folder)) {

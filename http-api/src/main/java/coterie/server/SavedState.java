@@ -48,7 +48,7 @@ final class SavedState implements StateStore {
             try {
                 if (writeOnce(state)) {
                     if (hasFailed) {
-                        LOG.info("{} is written now", what);
+                        LOG.info("{} has now been written", what);
                     }
                     mailbox.post(durable);
                     return;
@@ -56,7 +56,7 @@ final class SavedState implements StateStore {
             } catch (IOException e) {
                 if (!hasFailed) {
                     LOG.warn(
-                            "{} cannot be written yet, and is tried again each second: {}",
+                            "{} cannot be written yet; retrying every second: {}",
                             what,
                             FileProblem.reason(e));
                 }

@@ -93,7 +93,7 @@ public final class Server {
                         peerSettings(clusterId, found, own, life),
                         storage.shards(),
                         host.broken());
-        this.stores = new ShardStores(storage, transport.shards(), host.version());
+        this.stores = new ShardStores(storage, identity.data(), transport.shards(), host.version());
         PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
         this.agreement =
                 new AgreementParts(
@@ -204,13 +204,13 @@ public final class Server {
         int httpServers = Math.min(loops.size(), Loops.count(vertx));
         Steps.await(
                 http.listen(identity.http(), loops, httpServers),
-                "cannot serve clients at " + identity.http());
+                "cannot listen for clients at " + identity.http());
         Steps.await(
                 transport.start(
                         wires.hearing(identity.id(), farewells),
                         stores::incarnations,
                         () -> node.topology().epoch()),
-                "cannot hear peers at " + identity.peer());
+                "cannot listen for peers at " + identity.peer());
         if (!isFirst) {
             lookForMembers();
         }
@@ -240,7 +240,7 @@ public final class Server {
                 question,
                 said -> {
                     if (said instanceof JoinAnswer.Refused refused) {
-                        LOG.info("refused to let {} join: {}", remote, refused.detail());
+                        LOG.info("rejected the join of {}: {}", remote, refused.detail());
                     }
                     answer.accept(JoinCodec.encode(said));
                 });

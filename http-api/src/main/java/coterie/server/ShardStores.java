@@ -4,6 +4,10 @@ import coterie.http.NodeStatus;
 import coterie.replication.vertx.ShardLoop;
 import coterie.storage.StorageEngine;
 import coterie.storage.StorageStatistics;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** The open engines of a node's shards, each used on its own loop alone. */
 final class ShardStores implements NodeStatus {
@@ -19,10 +24,12 @@ final class ShardStores implements NodeStatus {
     private final List<ShardLoop> loops;
     private final List<StorageEngine> engines = new ArrayList<>();
     private final Storage storage;
+    private final Path directory;
     private final String version;
     private final long startedNanos = System.nanoTime();
 
-    ShardStores(Storage storage, List<ShardLoop> loops, String version) {
+    ShardStores(Storage storage, Path directory, List<ShardLoop> loops, String version) {
+        this.directory = directory;
         this.storage = storage;
         this.loops = loops;
         this.version = version;
@@ -47,6 +54,18 @@ final class ShardStores implements NodeStatus {
     @Override
     public Duration uptime() {
         return Duration.ofNanos(System.nanoTime() - startedNanos);
+    }
+
+    @Override
+    public long diskBytes() throws IOException {
+        try (Stream<Path> paths = Files.walk(directory.toRealPath())) {
+            return paths.map(Path::toFile).filter(File::isFile).mapToLong(File::length).sum();
+        }
+    }
+
+    @Override
+    public long freeBytes() throws IOException {
+        return Files.getFileStore(directory).getUsableSpace();
     }
 
     @Override

@@ -28,7 +28,7 @@ final class Steps {
             throw new StartException(failure + ": " + cause.getMessage(), cause);
         } catch (TimeoutException e) {
             throw new StartException(
-                    failure + ": nothing happened for " + PATIENCE.toSeconds() + " s", e);
+                    failure + ": timed out after " + PATIENCE.toSeconds() + " s", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new StartException(failure + ": interrupted", e);

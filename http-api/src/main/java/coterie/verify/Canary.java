@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 public final class Canary {
 
     private static final int WORKERS = 8;
-    private static final String NO_WRITE = "no write has succeeded";
+    private static final String NO_WRITE = "no write succeeded";
 
     /** Few, so that writers meet. */
     private static final int STRONG_KEYS = 2;

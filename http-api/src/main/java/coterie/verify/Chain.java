@@ -63,7 +63,7 @@ final class Chain {
 
     synchronized @Nullable String read(long knownBefore, Link link) {
         if (!possible.contains(link)) {
-            return key + " has " + link + ", which nobody wrote, or whose write was refused";
+            return key + " has " + link + ", which no client wrote or whose write was rejected";
         }
         Link other = certain.putIfAbsent(link.place(), link);
         known = Math.max(known, link.place());
@@ -71,14 +71,14 @@ final class Chain {
             return key + " has had both " + other + " and " + link;
         }
         return link.place() < knownBefore
-                ? key + " answered with " + link + " after place " + knownBefore + " was known"
+                ? key + " returned " + link + " after position " + knownBefore + " was known"
                 : null;
     }
 
     synchronized @Nullable String written(long knownBefore, Link link) {
         String breach = read(knownBefore, link);
         return breach == null && link.place() == knownBefore
-                ? key + " took " + link + " after that place was known to be taken"
+                ? key + " accepted " + link + " after that position was known to be taken"
                 : breach;
     }
 
@@ -87,7 +87,7 @@ final class Chain {
         possible.remove(link);
         triesByPlace.merge(link.place(), -1, Integer::sum);
         return link.equals(certain.get(link.place()))
-                ? key + " refused " + link + ", which was read"
+                ? key + " rejected " + link + ", which was later read"
                 : null;
     }
 
@@ -96,7 +96,7 @@ final class Chain {
         String breach = refused(link);
         known = Math.max(known, link.place());
         return triesByPlace.getOrDefault(link.place(), 0) == 0
-                ? key + " refused " + link + ", though no other write can have its place"
+                ? key + " rejected " + link + ", although no other write can have its position"
                 : breach;
     }
 }

@@ -13,21 +13,25 @@ const TRIAL_KEYS = 20;
 const REUSED_MILLIS = 600;
 
 /** @param {Advice} advice */
-function answer({ wish, cheapest, samples, samplesNeeded }) {
+function answer({ cheapest, warning, samples, samplesNeeded }) {
   if (!cheapest) {
     return h(
       "p",
       {},
-      `No advice yet: ${count(samples, "write")} to several replicas sampled in the last 15 minutes, and ${samplesNeeded} are needed.`,
+      `No advice yet: ${count(samples, "replicated write")} sampled in the last 15 minutes, and ${samplesNeeded} are needed.`,
     );
   }
   return [
-    h("p", { class: "answer" }, `R = ${cheapest.r}, W = ${cheapest.w} is the cheapest that is fresh enough.`),
+    h(
+      "p",
+      { class: "answer" },
+      `R = ${cheapest.r}, W = ${cheapest.w} is the fastest setting that is fresh enough`,
+      warning && h("span", { class: "warn" }, `, but ${warning}`),
+      ".",
+    ),
     note(
-      `By ${count(samples, "sampled write")}. `,
-      cheapest.overlaps && "R + W > N, so with a strict quorum no read is stale at all. ",
-      [cheapest.r, cheapest.w].includes(wish.n) &&
-        "It waits for every replica, so one that is slow or dead holds it up.",
+      `Based on ${count(samples, "sampled write")}. `,
+      cheapest.overlaps && "R + W > N, so no read is stale with a strict quorum.",
     ),
   ];
 }
@@ -37,24 +41,24 @@ function settings({ cheapest, settings: all }) {
   const rows = all.map((one) => [
     [
       `R = ${one.r}, W = ${one.w} `,
-      one.r === cheapest?.r && one.w === cheapest.w && h("span", { class: "badge good" }, "cheapest"),
+      one.r === cheapest?.r && one.w === cheapest.w && h("span", { class: "badge good" }, "fastest"),
     ],
     one.overlaps ? "none" : `${number(one.stalePercent)} %`,
     `${number(one.readP99Millis)} ms`,
     `${number(one.writeP99Millis)} ms`,
     one.check
-      ? `${number(one.check.predictedPercent)} % and ${number(one.check.sampledPercent)} %, of ${one.check.samples}`
+      ? `${number(one.check.predictedPercent)} % and ${number(one.check.sampledPercent)} %, from ${count(one.check.samples, "sample")}`
       : "",
   ]);
   return card(
-    "Each setting",
+    "All settings",
     table(
       "Settings",
-      ["Setting", "Stale reads", "Read p99", "Write p99", "Stale at once: predicted and sampled"],
+      ["Setting", "Stale reads", "Read p99", "Write p99", "Stale immediately after a write: predicted and measured"],
       rows,
     ),
     note(
-      "Predicted by Probabilistically Bounded Staleness, from times at the coordinating replica. The last column holds the model against what the replicas really had, for each W that clients use.",
+      "Predictions use Probabilistically Bounded Staleness with latencies measured at the coordinating replica. The last column compares the model with measurements, for each W that clients use.",
     ),
   );
 }
@@ -116,10 +120,10 @@ export function advisorView() {
   const form = h(
     "form",
     { class: "row", onsubmit: ask },
-    field("Fresh reads, %", fresh),
-    field("So many ms after a write", after),
-    field("Reads among requests, %", reads),
-    field("N", n),
+    field("Required fresh reads (%)", fresh),
+    field("Time after a write (ms)", after),
+    field("Share of reads (%)", reads),
+    field("Replicas (N)", n),
     h("button", { class: "primary" }, "Advise"),
     trials,
   );

@@ -47,7 +47,7 @@ export async function send(path, request = {}) {
   try {
     return await fetch(path, { ...request, headers, cache: "no-store", signal: AbortSignal.timeout(PATIENCE_MILLIS) });
   } catch {
-    throw new Problem(0, `This node does not answer.${request.method ? " The change may have been made or not." : ""}`);
+    throw new Problem(0, `This node is not responding.${request.method ? " The change may or may not have been made." : ""}`);
   }
 }
 
@@ -81,7 +81,7 @@ const escaped = (key) => encodeURIComponent(key).replace(/%25([0-9A-Fa-f]{2})/g,
 export function pathOf(bucket, key) {
   const parts = [encodeURIComponent(bucket.name), ...(key === undefined ? [] : [escaped(key)])];
   const dots = parts.find((part) => /^(\.|%2e){1,2}$/i.test(part));
-  if (dots) throw new Error(`A browser cannot ask for the name '${dots}'. Use the command line.`);
+  if (dots) throw new Error(`A browser cannot request the name '${dots}'. Use the command line.`);
   return `v1/${bucket.strong ? "strong" : "kv"}/${parts.join("/")}`;
 }
 

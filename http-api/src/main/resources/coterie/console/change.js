@@ -16,7 +16,7 @@ function reshape(one) {
   const zone = h("input", { required: true, maxlength: 64, value: one.zone });
   return {
     title: `Weight and zone of ${one.id}`,
-    explanation: "Partitions are dealt out by weight, and 0 makes a standby. Replicas are spread over zones.",
+    explanation: "Partitions are assigned in proportion to weight, and weight 0 makes the member a standby. Replicas are spread across zones.",
     fields: [field("Weight", weight), field("Zone", zone)],
     request: () => ({ method: "PATCH", path: pathOf(one), body: { weight: weight.valueAsNumber, zone: zone.value } }),
   };
@@ -29,9 +29,9 @@ function depart(one, how) {
     title: how === "leave" ? `Let ${one.id} leave` : `Remove ${one.id}`,
     explanation:
       how === "leave"
-        ? "It hands over its data, and its process ends. Its id is never used again."
-        : "It is given up for good, and the others make its replicas anew. What it alone holds is lost.",
-    fields: [field("Even if fewer members remain than a bucket has copies", force)],
+        ? "The member hands over its data, and its process exits. Its id cannot be reused."
+        : "The member is removed permanently, and the others rebuild its replicas. Data that only this member stores is lost.",
+    fields: [field("Proceed even if fewer members remain than a bucket has replicas", force)],
     request: () => ({ method: "POST", path: `${pathOf(one)}/${how}`, force: force.checked }),
   };
 }
@@ -43,9 +43,9 @@ function replace(one, cluster) {
   return {
     title: `Replace ${one.id}`,
     explanation: one.reachable
-      ? "A standby takes its partitions, and it hands over its data and ends."
-      : "A standby takes its partitions and copies them from the other replicas. What it alone holds is lost.",
-    fields: [field("By the standby", by), ...(one.reachable ? [field("Even though it can be reached", force)] : [])],
+      ? "The member hands over its partitions to a standby, and its process exits."
+      : "A standby copies the partitions from the other replicas. Data that only this member stores is lost.",
+    fields: [field("Standby that takes over", by), ...(one.reachable ? [field("Proceed without a handover, although the member is reachable", force)] : [])],
     request: () => ({ method: "POST", path: `${pathOf(one)}/replace`, body: { by: by.value }, force: force.checked }),
   };
 }
@@ -104,16 +104,16 @@ function joining(cluster, now) {
       h(
         "div",
         { class: "row", oninput: update },
-        field("Id", id),
-        field("For clients", http),
-        field("For peers", peer),
-        field("Its zone", zone),
-        field("As a standby", standby),
+        field("Node id", id),
+        field("HTTP address", http),
+        field("Peer address", peer),
+        field("Zone of the new node", zone),
+        field("Join as a standby", standby),
       ),
       command,
       h("p", { class: "row" }, h("button", { onclick: copy }, "Copy the command"), copied),
       note(
-        "Run it on the new machine, with this cluster's secret or certificates. A standby holds nothing: give it a weight, or let it replace a member, and you see the plan first.",
+        "Run the command on the new machine, with this cluster's secret or certificates. A standby stores no data until you give it a weight or let it replace a member.",
       ),
     ),
   };
@@ -183,11 +183,11 @@ export function changeView(poll) {
         members,
         card(
           "Members",
-          table("Members", ["Member", "State", "Zone", "Weight", "Partitions", "Change"], rows),
+          table("Members", ["Member", "State", "Zone", "Weight", "Partitions", "Actions"], rows),
           note(
             may("admin")
               ? "You see the plan before anything changes. One change runs at a time, and Replace needs a standby."
-              : "Changes need the role admin.",
+              : "Changes require the admin role.",
           ),
         ),
       );

@@ -7,24 +7,46 @@ import { bytes, count } from "./words.js";
 
 const SHOWN_CHARACTERS = 20_000;
 const SHOWN_BYTES = 256;
+const MAX_INDENTATION = 20;
+
+/**
+ * Indents the beginning of a JSON text. It works on tokens, because JSON.parse would round long numbers.
+ * @param {string} text
+ */
+function formatted(text) {
+  const shown = text.slice(0, SHOWN_CHARACTERS);
+  try {
+    JSON.parse(text);
+  } catch {
+    return shown;
+  }
+  let depth = 0;
+  const newLine = () => `\n${"  ".repeat(Math.min(depth, MAX_INDENTATION))}`;
+  return shown.replace(/"(?:\\.|[^"\\])*"?|\{\s*\}|\[\s*\]|[{}[\],:]|\s+/g, (token) => {
+    if (token === "{" || token === "[") return (depth++, token + newLine());
+    if (token === "}" || token === "]") return (depth--, newLine() + token);
+    if (token === ",") return token + newLine();
+    return token === ":" ? ": " : token.startsWith('"') ? token : token.trim();
+  });
+}
 
 /** @param {Value} value */
-function content({ bytes: all, text }) {
-  if (!all) return note("A delete.");
+function content({ bytes: all, text, type }) {
+  if (!all) return note("This sibling is a tombstone: the key was deleted.");
   const shown =
-    text?.slice(0, SHOWN_CHARACTERS) ??
+    (text && /[/+]json\b/i.test(type) ? formatted(text) : text?.slice(0, SHOWN_CHARACTERS)) ??
     Array.from(all.subarray(0, SHOWN_BYTES), (byte) => byte.toString(16).padStart(2, "0")).join(" ");
   const isCut = text === null ? all.length > SHOWN_BYTES : text.length > SHOWN_CHARACTERS;
-  return [h("pre", { class: "value", dir: "auto", tabindex: 0 }, shown), isCut && note("Only its beginning is shown.")];
+  return [h("pre", { class: "value", dir: "auto", tabindex: 0 }, shown), isCut && note("Only the beginning of the value is shown.")];
 }
 
 /** @param {Bucket} bucket @param {Held} held */
 function summary(bucket, { values, version }) {
   if (values.length === 0) return "There is no value under this key.";
-  if (bucket.strong) return `A strong key at version ${version}. A write takes effect only while that is its version.`;
+  if (bucket.strong) return `A strong key at version ${version}. A write succeeds only if the key still has this version.`;
   return values.length === 1
     ? "One value."
-    : `${count(values.length, "sibling")}: their writes did not know of each other.`;
+    : `${count(values.length, "sibling")} from concurrent writes. Write a value that merges them, or keep only one.`;
 }
 
 /**
@@ -52,11 +74,11 @@ export function editor(bucket, key, first, changed) {
     } catch (failure) {
       if (!(failure instanceof Problem && failure.status === 412)) throw failure;
       draw(await read(bucket, key), "");
-      throw new Error("Somebody has changed the key meanwhile, so nothing was written. Above is what it holds now.");
+      throw new Error("Another client changed the key, so nothing was written. Its current value is shown above.");
     }
     changed();
     draw(await read(bucket, key), toWrite?.bytes ? "Written. " : "Deleted. ");
-    edit(held.values.find((value) => value.bytes));
+    resetForm();
     if (document.activeElement === document.body) title.focus();
   });
 
@@ -70,7 +92,7 @@ export function editor(bucket, key, first, changed) {
   /** @param {SubmitEvent} event */
   function submit(event) {
     event.preventDefault();
-    if (text.value === "" && held.values.length > 0 && !confirm(`Replace what ${key} holds by an empty value?`)) return;
+    if (text.value === "" && held.values.length > 0 && !confirm(`Replace the value of ${key} with an empty value?`)) return;
     // A text area turns every line end into LF, so an untouched value is written as it was.
     if (filled.value && filled.type === type.value && filled.text === text.value) return put(filled.value);
     const lineEnd = filled.value?.text?.includes("\r\n") ? "\r\n" : "\n";
@@ -83,6 +105,13 @@ export function editor(bucket, key, first, changed) {
     type.value = value?.type ?? "text/plain";
     text.value = value?.text ?? "";
     filled = { value, type: type.value, text: text.value };
+  }
+
+  /** With siblings the form starts empty, so that one click cannot discard all but the first. */
+  function resetForm() {
+    const live = held.values.find((value) => value.bytes);
+    text.required = held.values.length > 1;
+    edit(text.required ? { type: live?.type ?? "text/plain", bytes: null, text: "" } : live);
   }
 
   /** @param {Value} value @param {number} index */
@@ -131,13 +160,13 @@ export function editor(bucket, key, first, changed) {
       buttons,
       h("button", { class: "primary", disabled }, held.values.length > 1 ? "Write the merge" : "Write"),
       held.values.length > 0 &&
-        h("button", { type: "button", disabled, onclick: () => confirm(`Delete ${key}?`) && put(null) }, "Delete"),
-      disabled && h("span", { class: "quiet" }, `Writing needs the role write:${bucket.name}.`),
+        h("button", { type: "button", class: "danger", disabled, onclick: () => confirm(`Delete ${key}?`) && put(null) }, "Delete"),
+      disabled && h("span", { class: "quiet" }, `Writing requires the role write:${bucket.name}.`),
     );
   }
 
   draw(first, "");
-  edit(first.values.find((value) => value.bytes));
+  resetForm();
   return card(
     title,
     state,

@@ -1,85 +1,159 @@
-// Buckets, and their keys by prefix.
-/** @import {Bucket, View} from "./types.js" */
+// Buckets with their properties, their keys by prefix, and the open key. The URL names the bucket and the key.
+/** @import {Bucket, View} from "./types.js" @import {Held} from "./values.js" */
 import { json, pathOf, query } from "./api.js";
-import { card, field, h, latest, note, show } from "./dom.js";
+import { card, field, h, latest, note, show, table } from "./dom.js";
 import { editor } from "./editor.js";
 import { read } from "./values.js";
+import { bytes, count } from "./words.js";
 
-const PAGE_KEYS = 50;
+const PAGE_KEYS = 25;
+const CONCURRENT_READS = 4;
+
+/** @typedef {{key: string, size: string, modified: string}} Row */
+
+/** @param {Bucket} bucket @param {string=} key */
+const link = (bucket, key) =>
+  `#keys?${query({ bucket: bucket.name, ...(bucket.strong && { strong: "true" }), ...(key && { key }) })}`;
+
+/** @param {Bucket} bucket */
+function describe({ strong, properties }) {
+  if (strong || !properties) return "linearizable";
+  const { n, r, w, quorum, conflict } = properties;
+  return `N = ${n}, R = ${r}, W = ${w}, ${quorum}, ${conflict}`;
+}
+
+/** @param {Held} held */
+function metadata({ values }) {
+  if (values.length === 0) return { size: "deleted", modified: "–" };
+  const size = bytes(values.reduce((sum, value) => sum + (value.bytes?.length ?? 0), 0));
+  const times = values.flatMap((value) => (value.writtenAt ? [Date.parse(value.writtenAt)] : []));
+  return {
+    size: values.length > 1 ? `${size} in ${count(values.length, "sibling")}` : size,
+    modified: times.length > 0 ? new Date(Math.max(...times)).toLocaleString() : "not recorded",
+  };
+}
 
 /** @returns {View} */
 export function keysView() {
   const messages = h("div", { role: "alert" });
   const buckets = h("div");
   const keys = h("div");
-  const detail = h("div", {}, card("No key is open", note("Choose a bucket and one of its keys, or name a new one.")));
-  const name = h("input", { required: true, oninput: () => list() });
-  const strong = h("input", { type: "checkbox", oninput: () => list() });
+  const detail = h("div");
+  const name = h("input", { required: true, oninput: typed });
+  const strong = h("input", { type: "checkbox", oninput: typed });
   const prefix = h("input", { dir: "auto", oninput: () => list() });
   const key = h("input", { dir: "auto", required: true });
   const [naming, listing, opening] = [latest(buckets), latest(keys), latest(messages)];
   const chosen = () => ({ name: name.value, strong: strong.checked });
+  /** @type {{buckets: Bucket[], complete: boolean} | undefined} */
+  let known;
+  /** @type {{bucket: Bucket, rows: Row[], next?: string} | undefined} */
+  let listed;
+  let openKey = "";
 
-  /** @param {Bucket} bucket */
-  function choose(bucket) {
-    name.value = bucket.name;
-    strong.checked = bucket.strong;
-    list();
+  function typed() {
+    history.replaceState(null, "", link(chosen()));
+    follow();
   }
 
-  function nameBuckets() {
-    const button = (/** @type {Bucket} */ one) =>
-      h("li", {}, h("button", { onclick: () => choose(one) }, one.name, one.strong && " (strong)"));
+  /** Shows what the URL names. */
+  function follow() {
+    const wanted = new URLSearchParams(location.hash.split("?")[1]);
+    if (wanted.has("bucket")) {
+      name.value = wanted.get("bucket") ?? "";
+      strong.checked = wanted.has("strong");
+    }
+    openKey = wanted.get("key") ?? "";
+    drawBuckets();
+    if (openKey && listed && link(listed.bucket) === link(chosen())) drawKeys();
+    else list();
+    open(chosen(), openKey);
+  }
+
+  function listBuckets() {
     naming(
       () => json("v1/buckets"),
-      (/** @type {{buckets: Bucket[], complete: boolean}} */ all) => {
-        show(
-          buckets,
-          all.buckets.length > 0
-            ? h("ul", { class: "keys" }, all.buckets.map(button))
-            : note("No bucket that you may read has keys yet."),
-          !all.complete && note("Not every member has named all its buckets, so some may be missing."),
-        );
-        if (!name.value && all.buckets[0]) choose(all.buckets[0]);
+      (all) => {
+        known = all;
+        if (!name.value && all.buckets[0]) {
+          name.value = all.buckets[0].name;
+          strong.checked = all.buckets[0].strong;
+          list();
+        }
+        drawBuckets();
       },
     );
   }
 
-  /** @param {string[]} before the keys of the pages so far @param {string=} after */
+  function drawBuckets() {
+    if (!known) return;
+    const rows = known.buckets.map((one) => [
+      h("a", { href: link(one), "aria-current": link(one) === link(chosen()) && "true" }, one.name, one.strong && " (strong)"),
+      describe(one),
+    ]);
+    show(
+      buckets,
+      rows.length > 0 ? table("Buckets", ["Bucket", "Properties"], rows) : note("No bucket that you may read has keys yet."),
+      !known.complete && note("The list may be incomplete, because a member did not report all its buckets."),
+    );
+  }
+
+  /** @param {Row[]} before the rows of earlier pages @param {string=} after */
   function list(before = [], after) {
     const bucket = chosen();
-    // A quorum is asked, so that a key which was just written is among them.
+    // A quorum is read, so that the listing includes a key that was just written.
     const headers = /** @type {Record<string, string>} */ (bucket.strong ? {} : { "Coterie-R": "quorum" });
     const page = () =>
       `${pathOf(bucket)}?${query({ limit: String(PAGE_KEYS), prefix: prefix.value, ...(after && { after }) })}`;
+    listed = undefined;
     listing(
       async () => (bucket.name ? json(page(), { headers }) : { keys: [] }),
       (/** @type {{keys: string[], next?: string}} */ found) => {
-        const all = [...before, ...found.keys];
-        show(
-          keys,
-          all.length > 0
-            ? h(
-                "ul",
-                { class: "keys" },
-                all.map((one) =>
-                  h("li", { "data-key": one }, h("button", { dir: "auto", onclick: () => open(bucket, one) }, one)),
-                ),
-              )
-            : note("No keys."),
-          found.next !== undefined && h("p", {}, h("button", { onclick: () => list(all, found.next) }, "More keys")),
-        );
-        if (after) keys.querySelectorAll("button")[before.length]?.focus();
+        const rows = [...before, ...found.keys.map((one) => ({ key: one, size: "", modified: "" }))];
+        listed = { bucket, rows, next: found.next };
+        drawKeys();
+        if (after) keys.querySelectorAll("a")[before.length]?.focus();
+        readMetadata(bucket, rows);
       },
     );
   }
 
-  /** @param {Bucket} bucket @param {string} which */
+  /** A listing has only names, so each key is read. @param {Bucket} bucket @param {Row[]} rows */
+  function readMetadata(bucket, rows) {
+    const unread = rows.filter((row) => !row.size);
+    async function work() {
+      for (let row = unread.shift(); row && listed?.rows === rows; row = unread.shift()) {
+        Object.assign(row, await read(bucket, row.key).then(metadata, () => ({ size: "unavailable" })));
+        drawKeys();
+      }
+    }
+    for (let worker = 0; worker < CONCURRENT_READS; worker++) work();
+  }
+
+  function drawKeys() {
+    if (!listed) return;
+    const { bucket, rows, next } = listed;
+    const cells = rows.map((row) => [
+      h("a", { href: link(bucket, row.key), dir: "auto", "aria-current": row.key === openKey && "true" }, row.key),
+      row.size,
+      row.modified,
+    ]);
+    show(
+      keys,
+      rows.length > 0 ? table("Keys", ["Key", "Size", "Last modified"], cells) : note("No keys."),
+      next !== undefined && h("p", {}, h("button", { onclick: () => list(rows, next) }, "More keys")),
+    );
+  }
+
+  /** @param {Bucket} bucket @param {string} which empty for none */
   function open(bucket, which) {
+    // The previous key's editor must not stay under another key's URL if this read fails.
+    detail.replaceChildren(which ? "" : card("No key is open", note("Choose a key, or type the name of a new one.")));
     opening(
-      () => read(bucket, which),
+      async () => (which ? read(bucket, which) : null),
       (held) => {
-        detail.replaceChildren(editor(bucket, which, held, () => (held.values.length === 0 && nameBuckets(), list())));
+        if (!held) return;
+        detail.replaceChildren(editor(bucket, which, held, () => (held.values.length === 0 && listBuckets(), list())));
         detail.querySelector("bdi")?.focus();
       },
     );
@@ -88,21 +162,23 @@ export function keysView() {
   /** @param {SubmitEvent} event */
   function submit(event) {
     event.preventDefault();
-    if (name.reportValidity()) open(chosen(), key.value);
+    if (!name.reportValidity()) return;
+    history.pushState(null, "", link(chosen(), key.value));
+    follow();
   }
 
   return {
-    opened: () => (nameBuckets(), name.value && list()),
+    opened: () => (listBuckets(), follow()),
     element: h(
       "div",
-      { class: "columns aside" },
+      { class: "columns browser" },
       h(
         "div",
         { class: "stack" },
-        card("Buckets", buckets, h("div", { class: "row" }, field("Bucket", name), field("Strong", strong))),
+        card("Buckets", buckets, h("div", { class: "row" }, field("Bucket", name), field("Strong keys", strong))),
         card(
           "Keys",
-          field("Prefix", prefix),
+          field("Key prefix", prefix),
           keys,
           h("form", { class: "row", onsubmit: submit }, field("Key", key), h("button", {}, "Open")),
         ),

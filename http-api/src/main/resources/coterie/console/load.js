@@ -99,7 +99,7 @@ function chart(title, name) {
         class: "chart",
         viewBox: `0 0 ${WIDTH} ${HEIGHT}`,
         role: "img",
-        "aria-label": `${title} of each node over time; the table has the latest`,
+        "aria-label": `${title} of each node over time; the table has the latest values`,
       },
       [0, top / 2, top].map((value) => [
         svg("line", { x1: LEFT, x2: WIDTH, y1: y(value), y2: y(value) }),
@@ -130,26 +130,26 @@ export function loadView() {
       show(
         element,
         card(
-          "Now",
+          "Current load",
           table(
             "Load",
-            ["Node", "Reads/s", "Writes/s", "p50 ms", "p99 ms", "Quorum failures/s", "Shed/s", "Processor %"],
+            ["Node", "Reads/s", "Writes/s", "p50 latency (ms)", "p99 latency (ms)", "Quorum failures/s", "Rejected (429)/s", "CPU %"],
             rows,
           ),
           note(
-            "Requests count at the node that the client asked. 100 % is one core. ",
+            "A request counts at the node that received it. 100% CPU is one core. ",
             processes.size === 1 &&
               nodes.size > 1 &&
-              "Nodes that share a process, as in dev, each show all its processor time.",
+              "Nodes that share a process, as in dev, each show the CPU time of the whole process.",
           ),
         ),
         h(
           "div",
           { class: "columns" },
-          chart("Requests a second", "requests"),
-          chart("p99 in ms", "p99"),
-          chart("Quorum failures a second", "failures"),
-          chart("Processor, % of a core", "processor"),
+          chart("Requests per second", "requests"),
+          chart("p99 latency (ms)", "p99"),
+          chart("Quorum failures per second", "failures"),
+          chart("CPU (% of one core)", "processor"),
         ),
       );
     },

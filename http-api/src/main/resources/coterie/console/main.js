@@ -21,7 +21,7 @@ const POLL_MILLIS_PER_PARTITION = 4;
 
 /** @type {[Page, ...Page[]]} */
 const PAGES = [
-  { id: "ring", link: "Ring", title: "The ring", make: ringView },
+  { id: "ring", link: "Overview", title: "Cluster overview", make: ringView },
   { id: "safety", link: "Safety", title: "Is my data safe?", make: safetyView },
   { id: "change", link: "Change", title: "Change the ring", make: changeView },
   { id: "keys", link: "Keys", title: "Keys", make: keysView },
@@ -32,7 +32,7 @@ const PAGES = [
 ];
 
 const part = (/** @type {string} */ selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
-const page = () => PAGES.find((one) => `#${one.id}` === location.hash) ?? PAGES[0];
+const page = () => PAGES.find((one) => `#${one.id}` === location.hash.split("?")[0]) ?? PAGES[0];
 
 /** @type {State | undefined} */
 let state;
@@ -51,7 +51,7 @@ function open() {
   show(part("h1"), shown.title);
   if (!state) return;
   shown.view ??= shown.make(poll);
-  part("#view").replaceChildren(shown.view.element);
+  if (!shown.view.element.isConnected) part("#view").replaceChildren(shown.view.element);
   shown.view.update?.(state);
   shown.view.opened?.();
 }
@@ -71,16 +71,16 @@ async function poll() {
     const own = await readOwn();
     if (mine !== turn) return;
     // The first picture does not wait for the other members, one of which may be slow.
-    if (!state) arrived({ ...own, safety: null });
-    const [safety, load] = await Promise.all([json("v1/cluster/safety"), json("v1/cluster/load")]);
+    if (!state) arrived({ ...own, safety: null, storage: null });
+    const [safety, load, storage] = await Promise.all(["safety", "load", "storage"].map((name) => json(`v1/cluster/${name}`)));
     if (mine !== turn) return;
     remember(load);
-    arrived({ ...own, safety });
+    arrived({ ...own, safety, storage });
   } catch (failure) {
     if (mine !== turn) return;
     if (failure instanceof Problem && failure.status === 401) return askForToken(failure);
     show(part("#verdict"));
-    show(part("#trouble"), problem(failure), state && note("What you see is the last that it said."));
+    show(part("#trouble"), problem(failure), state && note("The page shows the last state that it reported."));
   }
   const pause = Math.max(POLL_MILLIS, POLL_MILLIS_PER_PARTITION * (state?.cluster.partitions ?? 0));
   if (!document.hidden) timer = setTimeout(poll, pause);
@@ -129,24 +129,24 @@ function askForToken(refusal) {
   show(part("h1"), "Sign in");
   part("#view").replaceChildren(
     card(
-      refusal ? "This cluster needs a token" : "Use a token",
+      refusal ? "This cluster requires an access token" : "Use a token",
       h(
         "form",
         { class: "row", onsubmit: action(messages, async () => signIn(token.value.trim())) },
         field("Token", token),
         h("button", { class: "primary" }, "Sign in"),
-        !refusal && h("button", { type: "button", onclick: () => signIn(null) }, "Go on without"),
+        !refusal && h("button", { type: "button", onclick: () => signIn(null) }, "Continue without a token"),
       ),
       messages,
-      note("An admin makes one with ", h("code", {}, "coterie token create"), ". It is kept in this tab alone."),
+      note("An administrator creates one with ", h("code", {}, "coterie token create"), ". It is stored only in this browser tab."),
     ),
   );
   token.focus();
 }
 
-addEventListener("hashchange", () => {
+addEventListener("hashchange", ({ oldURL, newURL }) => {
   open();
-  part("h1").focus();
+  if (oldURL.split("?")[0] !== newURL.split("?")[0]) part("h1").focus();
 });
 document.addEventListener("visibilitychange", () => document.hidden || poll());
 open();

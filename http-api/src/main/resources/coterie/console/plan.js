@@ -18,7 +18,7 @@ function moves(plan) {
   const size = plan.estimatedBytes ? `, about ${bytes(plan.estimatedBytes)}` : "";
   const routes = Map.groupBy(plan.moves, (move) => `${move.from} ${move.to}`);
   return [
-    h("p", {}, `${count(plan.moves.length, "replica")} will be copied${size}. Requests are served meanwhile.`),
+    h("p", {}, `${count(plan.moves.length, "replica")} will be copied${size}. The cluster stays available.`),
     table(
       "What moves",
       ["From", "To", "Partitions"],
@@ -66,7 +66,7 @@ export function plan(wish, begun) {
     }
     show(
       outcome,
-      shown !== null && h("p", { class: "warn" }, "The ring has changed, and the plan with it."),
+      shown !== null && h("p", { class: "warn" }, "The ring has changed, so the plan has changed too."),
       moves(planned),
     );
     show(submit, "Begin the change");

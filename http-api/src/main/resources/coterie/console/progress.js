@@ -5,8 +5,8 @@ import { bytes, count, duration } from "./words.js";
 
 /** @type {Record<string, string>} */
 const STEPS = {
-  begin: "Step 1 of 2: the new replicas copy what they lack. Writes go to old and new ones.",
-  switch: "Step 2 of 2: reads go to the new replicas, and the old ones hand over.",
+  begin: "Step 1 of 2: the new replicas copy their data. Writes go to both old and new replicas.",
+  switch: "Step 2 of 2: reads go to the new replicas, and the old replicas hand over their data.",
 };
 
 /** @param {Change} change @param {import("./dom.js").Content} [controls] */
@@ -14,23 +14,23 @@ export function progressCard(change, controls) {
   const { progress } = change;
   const made = progress ? progress.copiesTotal - progress.copiesLeft : 0;
   return card(
-    `Under way: ${change.kind} ${change.member}${change.by ? ` by ${change.by}` : ""}`,
-    h("p", {}, change.cancelled ? "It was cancelled, and is being undone." : STEPS[change.step]),
+    `In progress: ${change.kind} ${change.member}${change.by ? ` by ${change.by}` : ""}`,
+    h("p", {}, change.cancelled ? "The change was cancelled and is being undone." : STEPS[change.step]),
     h("progress", {
-      "aria-label": "Replicas made",
+      "aria-label": "Replicas copied",
       max: progress?.copiesTotal || null,
       value: progress?.copiesTotal ? made : null,
     }),
     progress &&
       note(
-        `${made} of ${count(progress.copiesTotal, "replica")} made; ${count(progress.keys, "key")}, ${bytes(progress.bytes)}. `,
+        `${made} of ${count(progress.copiesTotal, "replica")} copied; ${count(progress.keys, "key")}, ${bytes(progress.bytes)}. `,
         timeLeft(change, progress.secondsLeft),
       ),
     change.waitsFor.map(({ member, to, silentSeconds }) =>
       h(
         "p",
         { class: "warn" },
-        `Waits for ${member} to ${to.replace("-", " ")}; it is out of reach for ${duration(silentSeconds)}.`,
+        `Waiting for ${member} to ${to.replace("-", " ")}. It has been unreachable for ${duration(silentSeconds)}.`,
       ),
     ),
     controls,
@@ -39,7 +39,7 @@ export function progressCard(change, controls) {
 
 /** @param {Change} change @param {?number} seconds */
 function timeLeft(change, seconds) {
-  if (change.waitsFor.length > 0) return "It cannot end while it waits.";
-  if (seconds === null) return "How long it takes is known once the first replicas are made.";
-  return seconds > 0 ? `About ${duration(seconds)} left.` : "It ends once all members have come to this step.";
+  if (change.waitsFor.length > 0) return "The change is blocked.";
+  if (seconds === null) return "An estimate of the remaining time follows once the first replicas are copied.";
+  return seconds > 0 ? `About ${duration(seconds)} left.` : "The step ends when all members have reached it.";
 }

@@ -56,8 +56,8 @@ function chart(play, shown) {
         "tr",
         {},
         h("th", {}, play.steps[0]?.millis ? "ms" : "Step"),
-        h("th", {}, lanes(play, names), h("span", { class: "unseen" }, "Who")),
-        h("th", {}, "What"),
+        h("th", {}, lanes(play, names), h("span", { class: "unseen" }, "Sender and receiver")),
+        h("th", {}, "Event"),
       ),
     ),
     h("tbody", {}, play.steps.slice(0, shown).map(row)),
@@ -106,7 +106,7 @@ export function protocolsView() {
       current,
       h("p", {}, `Step ${shown} of ${last}. `, [who(step), step.text].filter(Boolean).join(": ")),
       shown === last && [
-        h("h3", {}, "In the end"),
+        h("h3", {}, "Outcome"),
         h(
           "ul",
           {},
@@ -129,13 +129,13 @@ export function protocolsView() {
       "div",
       { class: "columns aside" },
       card(
-        "A scenario",
+        "Scenario to play",
         h("div", { class: "row" }, field("Protocol", protocol), field("Scenario", scenario)),
         about,
         messages,
       ),
       card(
-        "Its messages",
+        "Messages",
         h("p", { class: "row" }, back, forward, h("button", { onclick: () => go(Infinity) }, "To the end")),
         field("Step", slider),
         drawing,

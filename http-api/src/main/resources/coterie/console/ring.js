@@ -3,7 +3,7 @@
 import { json, pathOf, preferenceList } from "./api.js";
 import { card, field, h, latest, note, options, show, svg, table } from "./dom.js";
 import { progressCard } from "./progress.js";
-import { colour, count, member, zoneColour } from "./words.js";
+import { bytes, colour, count, member, zoneColour } from "./words.js";
 
 const SIZE = 400;
 const BAND_RADIUS = 191;
@@ -37,7 +37,7 @@ function partitionOf({ ring, safety }, id) {
     ...replicas.filter(stateOf).map((node) => `${node} is ${stateOf(node)}`),
     ...others.map((node) => `also written to ${node}`),
   ];
-  if (!safety) return { replicas, stateOf, band: "quiet", words: ["asking its replicas"] };
+  if (!safety) return { replicas, stateOf, band: "quiet", words: ["waiting for its replicas"] };
   return { replicas, stateOf, band: others.length > 0 && health !== "at-risk" ? "moving" : health, words };
 }
 
@@ -61,28 +61,34 @@ function arcs(state, byZone, point) {
 }
 
 /** @param {State} state @param {boolean} byZone */
-function members({ cluster }, byZone) {
+function members({ cluster, storage }, byZone) {
+  const usages = new Map(storage?.nodes.map((node) => [node.id, node.storage]));
+  const rows = cluster.members.map((one) => {
+    const usage = usages.get(one.id);
+    return [
+      byZone ? one.id : member(one.id),
+      h("bdi", { class: byZone && `member ${zoneColour(one.zone)}` }, one.zone),
+      one.reachable ? one.state : h("span", { class: "bad" }, `${one.state}, unreachable`),
+      one.partitions,
+      one.weight,
+      one.id === cluster.leader ? "leader" : one.voter ? "voter" : "non-voter",
+      ...(usage
+        ? [usage.version, usage.keys.toLocaleString("en"), bytes(usage.diskBytes), bytes(usage.freeBytes)]
+        : ["–", "–", "–", "–"]),
+    ];
+  });
+  const head = ["Member", "Zone", "State", "Partitions", "Weight", "Role in the metadata log"];
   return card(
     "Members",
-    table(
-      "Members",
-      ["Member", "Zone", "State", "Partitions", "Weight", "Vote"],
-      cluster.members.map((one) => [
-        byZone ? one.id : member(one.id),
-        h("bdi", { class: byZone && `member ${zoneColour(one.zone)}` }, one.zone),
-        one.reachable ? one.state : h("span", { class: "bad" }, `${one.state}, unreachable`),
-        one.partitions,
-        one.weight,
-        one.id === cluster.leader ? "leads" : one.voter ? "votes" : "",
-      ]),
-    ),
+    table("Members", [...head, "Version", "Keys", "Disk used", "Disk free"], rows),
+    note("Keys counts the replicas of ordinary keys on each member, including deleted keys that are not yet purged."),
   );
 }
 
 /** @param {(id: number) => void} point */
 function keyFinder(point) {
   const messages = h("div", { role: "alert" });
-  const found = h("div", { role: "status" }, note("Type a key, or hover or focus one of the bucket's."));
+  const found = h("div", { role: "status" }, note("Type a key, or point at one of the bucket's keys."));
   const known = h("datalist", { id: "ring-buckets" });
   const keys = h("ul", { class: "keys" });
   const bucket = h("input", { list: known.id, oninput: list });
@@ -181,7 +187,7 @@ export function ringView() {
     chosen = id;
     const all = state.ring.partitions.length;
     const { replicas, words } = partitionOf(state, id);
-    const lines = words.length > 0 ? words : [`${count(replicas.length, "replica")}, all sound`];
+    const lines = words.length > 0 ? words : [`${count(replicas.length, "replica")}, all healthy`];
     drawing.setAttribute("aria-valuemax", String(all - 1));
     drawing.setAttribute("aria-valuenow", String(id));
     drawing.setAttribute("aria-valuetext", `Partition ${id}: ${replicas.join(", ")}; ${lines.join("; ")}`);
@@ -212,20 +218,21 @@ export function ringView() {
   }
 
   const legend = note(
-    "Each partition's replicas, the first outermost; a missing one is grey, an unverified one thin. The rim: ",
-    h("span", { class: "safe" }, "sound"),
+    "Each segment shows the replicas of one partition, with the first replica outermost. A missing replica is grey, and an unverified one is thin. The rim shows whether the partition is ",
+    h("span", { class: "safe" }, "healthy"),
     ", ",
     h("span", { class: "degraded" }, "degraded"),
-    ", ",
+    " or ",
     h("span", { class: "at-risk" }, "at risk"),
-    ", or blue while it moves. Point at one, or use the arrow keys.",
+    ", and is dashed while the partition moves. Point at a partition, or use the arrow keys.",
   );
   return {
     element: h(
       "div",
-      { class: "columns" },
-      card("Partitions", drawing, legend, field("Colour by zone", byZone)),
-      h("div", { class: "stack" }, change, list, finder.element),
+      { class: "stack" },
+      change,
+      list,
+      h("div", { class: "columns" }, card("Partitions", drawing, legend, field("Colour by zone", byZone)), finder.element),
     ),
     opened: finder.opened,
     update(next) {

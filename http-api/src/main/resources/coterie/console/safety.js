@@ -5,12 +5,23 @@ import { action, card, h, note, show, table } from "./dom.js";
 import { bytes, count, duration, member } from "./words.js";
 
 /** @type {Record<Verdict, string>} */
-const ANSWERS = {
-  safe: "Yes. Every replica is there and verified.",
-  unknown: "Not known. A member does not say how it is.",
-  degraded: "Yes, with less to spare. Every key has a majority of sound replicas.",
-  "at-risk": "No. Some keys have too few sound replicas.",
+const MEANINGS = {
+  safe: "Your data is safe.",
+  unknown: "It is not known whether your data is safe.",
+  degraded: "Your data has less redundancy than usual, but every key has a majority of healthy replicas.",
+  "at-risk": "Your data is at risk: some keys have too few healthy replicas.",
 };
+
+/** The most serious cause and its remedy, then what it means, then the other causes. @param {Safety} safety */
+function summary({ verdict, reasons }) {
+  const others = verdict === "safe" ? reasons : reasons.slice(1);
+  const headline = verdict === "safe" ? "Every replica is reachable and verified." : reasons[0]?.text;
+  return card(
+    h("span", { class: `answer ${verdict}` }, headline),
+    h("p", {}, MEANINGS[verdict]),
+    others.length > 0 && h("ul", {}, others.map((reason) => h("li", {}, reason.text))),
+  );
+}
 
 /** @param {?Round} round */
 function repair(round) {
@@ -34,28 +45,41 @@ function hints(safety) {
   return card(
     "Hints",
     rows.length > 0
-      ? table("Hints", ["For", "Kept by", "Writes", "Size", "Oldest"], rows)
-      : note("No write waits for a replica."),
+      ? table("Hints", ["Target", "Held by", "Hints", "Size", "Age of the oldest"], rows)
+      : note("No hints are pending."),
   );
+}
+
+/** Writes ascending numbers with runs shortened, such as "0–3, 7". @param {number[]} ids */
+function ranges(ids) {
+  const runs = Map.groupBy(ids, (id, index) => id - index);
+  return [...runs.values()].map((run) => (run.length > 1 ? `${run[0]}–${run.at(-1)}` : run[0])).join(", ");
+}
+
+/** @param {Partition} partition */
+const stateOf = ({ missing, unverified }) =>
+  [...missing.toSorted().map((id) => `${id} is missing`), ...unverified.toSorted().map((id) => `${id} is unverified`)]
+    .join(", ");
+
+/** @param {Partition[]} group */
+function oldestComparison(group) {
+  const oldest = Math.min(...group.map((one) => (one.comparedAt ? Date.parse(one.comparedAt) : 0)));
+  return oldest > 0 ? new Date(oldest).toLocaleString() : "not yet since startup";
 }
 
 /** @param {Partition[]} all */
 function partitions(all) {
-  const trouble = (/** @type {Partition} */ one) => one.missing.length + one.unverified.length;
-  const rows = all
-    .toSorted((one, other) => trouble(other) - trouble(one))
-    .map((one) => [
-      one.id,
-      one.replicas.map(member),
-      h("span", { class: "bad" }, one.missing.join(", ")),
-      h("span", { class: "warn" }, one.unverified.join(", ")),
-      one.comparedAt
-        ? h("time", { datetime: one.comparedAt }, new Date(one.comparedAt).toLocaleString())
-        : "not since the start",
-    ]);
+  const faults = (/** @type {Partition} */ one) => one.missing.length + one.unverified.length;
+  const groups = Map.groupBy(all.toSorted((one, other) => faults(other) - faults(one)), stateOf);
+  const rows = [...groups].map(([state, group]) => [
+    h("span", { class: state ? "warn" : "good" }, state || "All replicas are healthy"),
+    group.length,
+    ranges(group.map((one) => one.id)),
+    oldestComparison(group),
+  ]);
   return card(
-    "Partitions, the worst first",
-    table("Partitions", ["Partition", "Replicas", "Missing", "Unverified", "Last seen equal"], rows),
+    "Partitions by state",
+    table("Partitions", ["State", "Count", "Partitions", "Last full comparison"], rows),
   );
 }
 
@@ -69,7 +93,7 @@ export function safetyView(poll) {
   const compare = h(
     "button",
     { onclick: action(messages, () => call("v1/anti-entropy", { method: "POST" }).then(poll)) },
-    "Compare this node's replicas now",
+    "Start anti-entropy repair on this node",
   );
   return {
     element: h(
@@ -81,24 +105,13 @@ export function safetyView(poll) {
     ),
     update({ safety }) {
       compare.disabled = !may("admin");
-      if (!safety) return show(answer, note("Asking the members …"));
-      show(
-        answer,
-        card(
-          h("span", { class: `answer ${safety.verdict}` }, ANSWERS[safety.verdict]),
-          safety.reasons.length > 0 &&
-            h(
-              "ul",
-              {},
-              safety.reasons.map((reason) => h("li", {}, reason.text)),
-            ),
-        ),
-      );
+      if (!safety) return show(answer, note("Waiting for the members …"));
+      show(answer, summary(safety));
       show(
         members,
         table(
           "Repair",
-          ["Member", "Answers", "Anti-entropy"],
+          ["Member", "Responding", "Anti-entropy repair"],
           safety.nodes.map((node) => [
             member(node.id),
             node.state === "ok" ? "yes" : h("span", { class: "bad" }, node.state),

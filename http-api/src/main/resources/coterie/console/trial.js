@@ -29,7 +29,7 @@ function look(path, nodes) {
 
 /** @param {?Held=} held */
 function shown(held) {
-  if (!held) return h("span", { class: "bad" }, "no answer");
+  if (!held) return h("span", { class: "bad" }, "no response");
   if (held.values.length === 0) return "nothing";
   return held.values.map((value, index) => [
     index > 0 && " and ",
@@ -43,7 +43,7 @@ const dots = (/** @type {?Held=} */ held) => held?.values.map((value) => value.d
 function what({ step }) {
   const [verb, , primary] = step.split(" ");
   if (primary) return `${verb}, as a fallback for ${primary}`;
-  return { hint: "a hint is kept for it", hedge: "asks one more", coordinate: "takes the write over" }[step] ?? step;
+  return { hint: "hint stored for this node", hedge: "hedged read", coordinate: "coordinate the write" }[step] ?? step;
 }
 
 /** @param {Step[]} steps */
@@ -70,18 +70,18 @@ function timeline(steps) {
       ),
     ];
   });
-  return table("Who answered when", ["Node", "Asked to", "Answer", "At", "Until the client's answer"], rows);
+  return table("Replica responses", ["Node", "Request", "Response", "Time", "Timeline"], rows);
 }
 
 /** @param {Trial} trial @param {string} node @param {?Held=} before @param {?Held=} now @param {boolean} [isAlone] */
 function fate(trial, node, before, now, isAlone) {
   if (!now) return "";
   if (!trial.primaries.includes(node))
-    return now.values.length > 0 ? "keeps it as a hint" : before?.values.length ? "has handed its hint over" : "";
-  if (dots(before) === dots(now)) return isAlone ? h("span", { class: "warn" }, "differs from others") : "unchanged";
+    return now.values.length > 0 ? "stores it as a hint" : before?.values.length ? "delivered its hint" : "";
+  if (dots(before) === dots(now)) return isAlone ? h("span", { class: "warn" }, "differs from the others") : "unchanged";
   const stored = trial.steps.some((step) => step.to === node && step.step === "store" && step.answer === "ok");
-  if (trial.wrote && stored) return "stored it before the answer";
-  return h("span", { class: "good" }, trial.wrote ? "caught up after the answer" : "repaired");
+  if (trial.wrote && stored) return "stored it before the response";
+  return h("span", { class: "good" }, trial.wrote ? "caught up after the response" : "repaired");
 }
 
 /** @param {Trial} trial @param {(?Held)[]} now */
@@ -94,7 +94,7 @@ function replicas(trial, now) {
     shown(now[index]),
     fate(trial, node, trial.before[index], now[index], differ),
   ]);
-  return card("What each replica holds", table("Replicas", ["Node", "Is a", "Before", "Now", "So it"], rows));
+  return card("Replica contents", table("Replicas", ["Node", "Role", "Value before", "Value now", "What happened"], rows));
 }
 
 /** @returns {View} */
@@ -132,12 +132,12 @@ export function trialView() {
     limit(w, Number(n.value), 2);
     writeButton.disabled = !may("write", bucket.value);
     const overlaps = Number(r.value) + Number(w.value) > Number(n.value);
-    const unless = quorum.value === "sloppy" ? ", unless fallbacks stood in" : "";
+    const unless = quorum.value === "sloppy" ? ", unless fallback nodes were used" : "";
     show(
       meaning,
       overlaps
-        ? `R + W > N: a read meets the last write${unless}.`
-        : "R + W ≤ N: quicker, and a read may miss the last write.",
+        ? `R + W > N: a read sees the latest write${unless}.`
+        : "R + W ≤ N: requests are faster, but a read may miss the latest write.",
     );
   }
 
@@ -153,7 +153,7 @@ export function trialView() {
   /** @param {boolean} wrote @param {Response} answer */
   async function verdict(wrote, answer) {
     if (answer.status >= 400 && answer.status !== 404) return problem(await problemOf(answer));
-    const by = `, by ${answer.headers.get("Coterie-Replicas")?.replaceAll(",", ", ").replaceAll("(", " (")}.`;
+    const by = `; responses from ${answer.headers.get("Coterie-Replicas")?.replaceAll(",", ", ").replaceAll("(", " (")}.`;
     if (wrote) return h("p", { class: "good" }, `Written${by}`);
     const held = await heldOf({ name: "", strong: false }, answer);
     return h(
@@ -169,7 +169,7 @@ export function trialView() {
   async function run() {
     const wrote = writes;
     const isTrial = bucket.value === TRIAL_BUCKET;
-    if (wrote && !isTrial && !confirm(`Write to ${key.value} in ${bucket.value}? That is no bucket for trials.`))
+    if (wrote && !isTrial && !confirm(`Write to ${key.value} in ${bucket.value}? This is not the trial bucket.`))
       return;
     const path = pathOf({ name: bucket.value, strong: false }, key.value);
     const { primaries, fallbacks } = await preferenceList(bucket.value, key.value, n.value);
@@ -205,7 +205,7 @@ export function trialView() {
       steps: JSON.parse(answer.headers.get("Coterie-Explanation") ?? "{}").steps ?? [],
     };
     show(outcome, await verdict(wrote, answer));
-    show(steps, card("Who answered when", timeline(trial.steps)));
+    show(steps, card("Replica responses", timeline(trial.steps)));
     lookAgain();
     setTimeout(lookAgain, SECOND_LOOK_MILLIS);
   }
@@ -216,10 +216,10 @@ export function trialView() {
     h(
       "p",
       { class: "row" },
-      field("N, copies", n),
-      field("R, replies to a read", r),
-      field("W, acknowledgements", w),
-      field("Quorum", quorum),
+      field("Replicas (N)", n),
+      field("Read quorum (R)", r),
+      field("Write quorum (W)", w),
+      field("Quorum type", quorum),
     ),
     meaning,
     h("p", { class: "row" }, field("Bucket", bucket), field("Key", key), field("Value", value)),
@@ -238,13 +238,13 @@ export function trialView() {
     h("code", {}, "./coterie dev"),
     " and write again, then ",
     h("code", {}, "start n2"),
-    ". A write without a context makes a sibling.",
+    ". A write without a context creates a sibling.",
   );
   return {
     element: h(
       "div",
       { class: "stack" },
-      card("A request", form, outcome, messages, tip),
+      card("Send a request", form, outcome, messages, tip),
       h("div", { class: "columns" }, steps, holdings),
     ),
     update({ cluster }) {

@@ -23,20 +23,23 @@
  * @typedef {{uptimeMillis: number, pid: number, processorMillis: number, reads: number, writes: number,
  *   quorumFailures: number, overloaded: number, latency: {millis: number, requests: number}[]}} Counts
  * @typedef {{nodes: {id: string, state: string, load: ?Counts}[]}} Load
- * @typedef {{name: string, strong: boolean}} Bucket
+ * @typedef {{version: string, keys: number, diskBytes: number, freeBytes: number}} Usage
+ * @typedef {{nodes: {id: string, state: string, storage: ?Usage}[]}} Storage
+ * @typedef {{n: number, r: number | string, w: number | string, quorum: string, conflict: string}} Properties
+ * @typedef {{name: string, strong: boolean, properties?: ?Properties}} Bucket
  * @typedef {{atMicros: number, from: string, to: string, step: string, answer?: string, micros?: number}} Step
  * @typedef {{r: number, w: number, overlaps: boolean, stalePercent: number, readP99Millis: number,
  *   writeP99Millis: number, check: ?{predictedPercent: number, sampledPercent: number, samples: number}}} Setting
  * @typedef {{wish: {n: number}, samples: number, samplesNeeded: number, settings: Setting[],
- *   cheapest: ?Setting}} Advice
+ *   cheapest: ?Setting, warning: ?string}} Advice
  * @typedef {{millis: string, from: string, to: ?string, lost: boolean, text: string}} PlayStep
  * @typedef {{protocol: string, scenario: string, title: string, lanes: string[], steps: PlayStep[],
  *   ending: PlayStep[]}} Play
  */
 
 /**
- * What the page knows of the cluster; its safety is null until the members have first answered.
- * @typedef {{cluster: Cluster, ring: Ring, safety: ?Safety}} State
+ * What the page knows of the cluster; safety and storage are null until the members have first responded.
+ * @typedef {{cluster: Cluster, ring: Ring, safety: ?Safety, storage: ?Storage}} State
  */
 
 /**

@@ -29,7 +29,8 @@ class AdviceTest {
             long afterMillis, double freshPercent, double readsPercent, int samples) {
         return Advice.of(
                 new Advice.Wish(3, afterMillis, freshPercent, readsPercent),
-                Collections.nCopies(samples, sample(1, 1)));
+                Collections.nCopies(samples, sample(1, 1)),
+                List.of(new Tolerance(3, 2, 2)));
     }
 
     private static Advice.Setting setting(Advice advice, int r, int w) {
@@ -83,6 +84,29 @@ class AdviceTest {
     }
 
     @Test
+    void aRecommendationThatToleratesFewerFailuresSaysWhich() {
+        String than = "it tolerates fewer failures than the current N=3 R=2 W=2: ";
+
+        assertThat(advice(0, 99, 50, 200).warning())
+                .isEqualTo(than + "an acknowledged write can be lost with 1 disk");
+        assertThat(advice(0, 100, 99, 200).warning())
+                .isEqualTo(than + "writes can fail with 1 replica down");
+        assertThat(advice(18, 99.6, 50, 200).warning())
+                .startsWith(than + "reads can fail with 1 replica down, and an acknowledged");
+    }
+
+    @Test
+    void aSettingIsComparedWithEverySettingInUse() {
+        Tolerance majority = new Tolerance(3, 2, 2);
+
+        assertThat(majority.warning(List.of(majority))).isNull();
+        assertThat(majority.warning(List.of(majority, new Tolerance(3, 1, 2))))
+                .endsWith("N=3 R=1 W=2: reads can fail with 2 replicas down");
+        assertThat(majority.warning(List.of(new Tolerance(5, 3, 3))))
+                .contains("N=5", "reads", "writes", "2 disks");
+    }
+
+    @Test
     void tooFewSamplesGiveNoAdvice() {
         assertThat(advice(0, 99, 50, Advice.LEAST_SAMPLES).cheapest()).isNotNull();
         assertThat(advice(0, 99, 50, Advice.LEAST_SAMPLES - 1).cheapest()).isNull();
@@ -118,8 +142,8 @@ class AdviceTest {
                                     .limit(100)
                                     .toList();
                     int n = random.nextInt(1, 6);
-                    Advice now = Advice.of(new Advice.Wish(n, 0, 99, 50), samples);
-                    Advice later = Advice.of(new Advice.Wish(n, 3, 99, 50), samples);
+                    Advice now = Advice.of(new Advice.Wish(n, 0, 99, 50), samples, List.of());
+                    Advice later = Advice.of(new Advice.Wish(n, 3, 99, 50), samples, List.of());
 
                     assertThat(now.settings()).hasSize(n * n);
                     for (Advice.Setting one : now.settings()) {

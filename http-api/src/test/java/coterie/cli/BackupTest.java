@@ -158,7 +158,7 @@ class BackupTest {
                                     .err()
                                     .contains("n3 runs"));
             assertThat(cluster.run(0, "restore", before, "--data", folder.resolve("n3")).err())
-                    .contains("values would come back");
+                    .contains("values would reappear");
             cluster.run(0, "restore", after, "--data", folder.resolve("n3")).printed();
         }
     }
@@ -219,7 +219,7 @@ class BackupTest {
             flipped[whole.length - 500] ^= 1;
             for (byte[] damaged : List.of(flipped, Arrays.copyOf(whole, whole.length - 30))) {
                 assertThat(restoreWhole("n1", List.of(Files.write(file, damaged).toString())).err())
-                        .contains("is no whole backup");
+                        .contains("is not a complete backup");
                 assertThat(folder.resolve("anew")).doesNotExist();
             }
         }
@@ -237,7 +237,8 @@ class BackupTest {
             int firstLine = whole.indexOf('\n') + 1;
             export.save(dump, 0, "k0", firstLine);
             Files.writeString(export.file(dump, 0), whole.substring(0, firstLine + 9));
-            assertThat(to.run(0, "import-all", dump).err()).contains("no finished export");
+            assertThat(to.run(0, "import-all", dump).err())
+                    .contains("does not contain a finished export");
             assertThat(to.run(0, "export-all", dump).err()).contains("another cluster");
             from.run(1, "export-all", dump).printed();
             assertThat(export.file(dump, 0)).hasContent(whole);
@@ -266,7 +267,7 @@ class BackupTest {
             assertThat(Files.readAllLines(export.file(dump, 0))).hasSize(KEYS);
             Files.writeString(dump.resolve("export.json"), "{}");
             assertThat(cluster.run(0, "import-all", dump).err())
-                    .contains("export.json is no index");
+                    .contains("export.json is not an index");
         }
     }
 
@@ -285,7 +286,7 @@ class BackupTest {
             String root = "--token-file=" + Files.writeString(folder.resolve("token"), token);
 
             assertThat(cluster.run(0, "restore", own, "--data", folder.resolve("n3"), root).err())
-                    .contains("from before the first token");
+                    .contains("predates the first access token");
             assertThat(other.run(0, "restore", own, "--data", folder.resolve("n3")).err())
                     .contains("another cluster");
             assertThat(folder.resolve("n3")).doesNotExist();

@@ -86,7 +86,7 @@ class ClusterExportTest {
         Ended ended = exportAll(node(_ -> "own", stranger));
 
         assertThat(ended.status()).isEqualTo(1);
-        assertThat(ended.err()).contains(stranger + " leads to another cluster");
+        assertThat(ended.err()).contains(stranger + " belongs to another cluster");
         assertThat(folder).isEmptyDirectory();
     }
 }

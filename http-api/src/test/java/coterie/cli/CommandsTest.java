@@ -70,6 +70,43 @@ class CommandsTest {
     }
 
     @Test
+    void bucketsAreListedWithTheirProperties() {
+        run("put", "listed", "k", "v").printed();
+
+        ProcessCluster.await(
+                "the bucket is listed", () -> run("buckets").printed().contains("listed"));
+        assertThat(run("buckets").printed())
+                .startsWith("BUCKET")
+                .containsPattern("listed +ordinary +3 +quorum +quorum +sloppy +siblings");
+    }
+
+    @Test
+    void helpAndVersionAreCommandsToo() {
+        assertThat(Ended.of("help").printed())
+                .isEqualTo(Ended.of("--help").printed())
+                .contains("Read and write data:");
+        assertThat(Ended.of("help", "token", "create").printed())
+                .startsWith("Usage: coterie token create");
+        assertThat(Ended.of("version").printed()).isEqualTo(Ended.of("--version").printed());
+    }
+
+    @Test
+    void aMistypedCommandGetsASuggestion() {
+        assertThat(Ended.of("stauts"))
+                .isEqualTo(
+                        new Ended(
+                                2,
+                                "",
+                                "coterie: unknown command 'stauts'; did you mean 'status'?\n"
+                                        + "Try 'coterie --help'.\n"));
+        assertThat(Ended.of("help", "gte").err()).contains("did you mean 'get'?");
+        assertThat(Ended.of("token", "lst").err())
+                .contains("did you mean 'list'?", "'coterie token --help'");
+        assertThat(Ended.of("frobnicate").err())
+                .startsWith("coterie: unknown command 'frobnicate'\n");
+    }
+
+    @Test
     void siblingsArePrintedAsADocumentAndResolvedWithItsContext() {
         run("put", "b", "s", "one");
         run("put", "b", "s", "two");
@@ -163,7 +200,7 @@ class CommandsTest {
                 .isEqualTo(
                         """
                         imported 60: 60 stored, 0 unchanged
-                        bad-line: line 61 is no object document; for other objects say --key-field
+                        bad-line: line 61 is not an object document; for other objects use --key-field
                         """);
         Path plain = Files.writeString(folder.resolve("plain"), "{\"id\":1}\n".repeat(40));
         assertThat(run("import", "plainlines", plain.toString()).err())
@@ -201,7 +238,7 @@ class CommandsTest {
     void theClusterIsPrintedAsTables() {
         assertThat(run("status").out())
                 .contains("ID", "n1", "active", cluster.urls().get(2).substring(7));
-        assertThat(run("status").out()).contains("UNVERIFIED PARTITIONS", "OLDEST VERIFIED AT");
+        assertThat(run("status").out()).contains("UNVERIFIED PARTITIONS", "LAST FULL COMPARISON");
         assertThat(run("ring").out()).contains("PREFERENCE LIST", "n1 n2 n3");
         assertThat(run("status", "--json").out()).startsWith("{\"cluster\"");
     }
@@ -242,9 +279,7 @@ class CommandsTest {
         assertThat(Ended.of("frobnicate").status()).isEqualTo(2);
         assertThat(Ended.of().status()).isEqualTo(2);
         assertThat(Ended.of("serve", "--id", "n9", "--data", "d", "--peer", "h:1", "--standby"))
-                .isEqualTo(
-                        new Ended(
-                                2, "", "coterie: --standby 'true' makes sense with --join only\n"));
+                .isEqualTo(new Ended(2, "", "coterie: --standby 'true' requires --join\n"));
         assertThat(Ended.of("serve", "--anti-entropy.intervall", "5m").err())
                 .contains("--anti-entropy.interval");
         for (String url :
@@ -258,7 +293,8 @@ class CommandsTest {
                         new Ended(
                                 2,
                                 "",
-                                "coterie: config file /nope.yaml cannot be read: there is no such file or folder\n"));
+                                "coterie: config file /nope.yaml cannot be read: there is no such"
+                                        + " file or directory\n"));
         assertThat(run("put", "b", "k", "@/nope").err())
                 .startsWith("coterie: cannot read @/nope: there is no such file");
         Ended unreachable =

@@ -45,7 +45,7 @@ class ConfigCommandTest {
                         """);
         assertThat(ended.status()).isEqualTo(2);
         assertThat(ended.err())
-                .containsPattern("yaml:1.*bad id")
+                .containsPattern("yaml:1.*invalid id")
                 .containsPattern("yaml:2.*HOST:PORT")
                 .containsPattern("yaml:4.*hints.max-age")
                 .containsPattern("yaml:5.*true nor false")

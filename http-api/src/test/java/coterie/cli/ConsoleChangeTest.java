@@ -85,8 +85,8 @@ class ConsoleChangeTest {
     /** Runs the command that the page gives. */
     private static NodeUnderTest join(Browser browser, Path folder) {
         List<Integer> ports = NodeUnderTest.freePorts(2);
-        browser.type("For clients", "127.0.0.1:" + ports.get(0));
-        browser.type("For peers", "127.0.0.1:" + ports.get(1));
+        browser.type("HTTP address", "127.0.0.1:" + ports.get(0));
+        browser.type("Peer address", "127.0.0.1:" + ports.get(1));
         browser.press("Copy the command");
         browser.sees("Copied|Selected");
         String command =
@@ -99,7 +99,7 @@ class ConsoleChangeTest {
         browser.type("Weight", "1");
         browser.press("Show the plan");
         browser.press("Begin the change");
-        browser.sees("Under way: set n4.*Waits for n2 to (copy|compare)");
+        browser.sees("In progress: set n4.*Waiting for n2 to (copy|compare)");
         browser.inspect("change");
         browser.press("Cancel the change");
     }

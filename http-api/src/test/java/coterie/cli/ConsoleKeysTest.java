@@ -35,6 +35,12 @@ class ConsoleKeysTest extends ConsoleFixture {
         put("kv/lists/shopping", "application/json", "[\"milk\", \"}\\\"\"]");
         openKey("lists", "shopping");
         browser.sees("2 siblings.*12345678901234567890.10");
+        assertThat(browser.text("pre"))
+                .isEqualTo(
+                        "{\n  \"json\": [\n    \"tea\"\n  ],\n  \"id\": 12345678901234567890.10\n}");
+        browser.press("Write the merge");
+        assertThat(browser.run("return document.querySelector('textarea').validity.valueMissing"))
+                .isEqualTo(true);
         browser.type("New value", "[\"tea\",\"milk\"]");
         browser.inspect("siblings");
         put("kv/lists/shopping", "application/json", "[ 98765432109876543210.0 ]\n");
@@ -53,6 +59,22 @@ class ConsoleKeysTest extends ConsoleFixture {
     }
 
     @Test
+    void theUrlNamesTheKeyAndTheTablesMarkIt() {
+        put("kv/linked/a%20b&c=%23%3F", "text/plain", "12345");
+        openKey("linked", "a b&c=#?");
+        browser.sees("One value");
+
+        browser.open(String.valueOf(browser.run("return location.href")));
+
+        browser.sees(
+                "linked N = 3, R = quorum, W = quorum, sloppy, siblings.*a b&c=#\\? 5 B \\d.*One value.*12345");
+        assertThat(
+                        browser.run(
+                                "return [...document.querySelectorAll('th [aria-current]')].map((a) => a.text).join()"))
+                .isEqualTo("linked,a b&c=#?");
+    }
+
+    @Test
     void markupAndRightToLeftTextAreShownAsText() {
         put("kv/odd/%3Cb%3Ea%2F..%2Fb+100%25%FF", "text/html", HOSTILE);
         put("kv/odd/" + KeyParameters.encoded(HEBREW), "text/plain; charset=utf-8", HEBREW + " 1!");
@@ -68,7 +90,7 @@ class ConsoleKeysTest extends ConsoleFixture {
         browser.sees(HEBREW + " 1!");
         assertThat(browser.run("return getComputedStyle(document.querySelector('pre')).direction"))
                 .isEqualTo("rtl");
-        browser.type("Prefix", "<b>a/../b+");
+        browser.type("Key prefix", "<b>a/../b+");
         ProcessCluster.await("the other key is gone", () -> !browser.offers(HEBREW));
         browser.control("<b>a/../b+100%25%FF");
     }
@@ -100,7 +122,7 @@ class ConsoleKeysTest extends ConsoleFixture {
         browser.type("New value", "90");
 
         browser.press("Write");
-        browser.sees("70 .*changed the key meanwhile");
+        browser.sees("70 .*Another client changed the key");
         assertThat(get("strong/accounts/ada")).isEqualTo("200 70");
 
         browser.press("Write");

@@ -40,7 +40,8 @@ class ConsoleTest extends ConsoleFixture {
     @Test
     void theRingShowsWhereAKeyIsThatIsHoveredOrFocused() throws IOException {
         open("ring");
-        browser.sees("all sound.*n4 default active 8 1");
+        browser.sees(
+                "n4 default active 8 1 \\S+ test \\d+ [\\d.]+ MiB [\\d.]+ [MGT]iB.*all healthy");
         browser.type("Bucket", "carts");
         browser.hover("bob");
         browser.sees(sentenceOf("bob"));
@@ -103,16 +104,16 @@ class ConsoleTest extends ConsoleFixture {
     void aTrialShowsWhatAReadRepairs() {
         open("try");
         browser.type("Key", keyOfFirstNode("coffee-"));
-        browser.choose("N, copies", "1");
+        browser.choose("Replicas (N)", "1");
         browser.press("Write");
-        browser.sees("Written, by n1\\..*n1 store ok [\\d.]+ ms");
+        browser.sees("Written; responses from n1\\..*n1 store ok [\\d.]+ ms");
 
-        browser.choose("N, copies", "3");
-        browser.choose("R, replies to a read", "3");
+        browser.choose("Replicas (N)", "3");
+        browser.choose("Read quorum (R)", "3");
         browser.press("Read");
 
         browser.sees(
-                "Read cup 1, by.*n1 primary cup 1 cup 1 unchanged( n. primary nothing cup 1 repaired){2}");
+                "Read cup 1; responses from.*n1 primary cup 1 cup 1 unchanged( n. primary nothing cup 1 repaired){2}");
     }
 
     @Test
@@ -123,7 +124,7 @@ class ConsoleTest extends ConsoleFixture {
         String fallback = where.at("/fallbacks/0").asText();
         open("try");
         browser.type("Key", key);
-        browser.choose("W, acknowledgements", "3");
+        browser.choose("Write quorum (W)", "3");
         cluster.kill(dead.charAt(1) - '1');
         try {
             browser.sees("Degraded");
@@ -134,42 +135,54 @@ class ConsoleTest extends ConsoleFixture {
                             + dead
                             + " ok.*"
                             + fallback
-                            + " fallback nothing cup 1 keeps it as a hint");
+                            + " fallback nothing cup 1 stores it as a hint");
             browser.inspect("trial");
-            browser.choose("Quorum", "strict");
+            browser.choose("Quorum type", "strict");
             browser.press("Write");
             browser.sees("503: .*may have taken effect");
             browser.press("Load");
             browser.sees(dead + " unreachable");
             browser.press("Safety");
-            browser.sees("Yes, with less to spare.*" + fallback + " keeps 1 hint for " + dead);
+            browser.sees(
+                    "safe\\? "
+                            + dead
+                            + " is unreachable. Restart it.*"
+                            + fallback
+                            + " holds 1 hint for "
+                            + dead);
+            browser.sees(dead + " is missing 24 \\d.* All replicas are healthy 8 \\d");
             browser.inspect("safety");
         } finally {
             cluster.start(dead.charAt(1) - '1');
         }
 
         browser.press("Try N, R, W");
-        browser.sees(dead + " primary no answer cup 2 caught up after the answer");
+        browser.sees(dead + " primary no response cup 2 caught up after the response");
         browser.press("Safety");
-        browser.press("Compare this node's replicas now");
+        browser.press("Start anti-entropy repair on this node");
         browser.sees(
-                "Yes. Every replica is there.*n1 yes round \\d+: done.*No write waits.* \\d+:\\d\\d:\\d\\d");
+                "Every replica is reachable.*n1 yes round \\d+: done.*No hints are pending.* \\d+:\\d\\d:\\d\\d");
     }
 
     @Test
     void theAdvisorNamesASettingOnceThereAreWritesAndTheLoadShowsThem() throws IOException {
         open("advisor");
         browser.press("Make 400 trial writes");
-        browser.sees("is the cheapest.*R = 1, W = 1 .*% and .*%, of \\d+");
+        browser.sees("is the fastest.*R = 1, W = 1 .*% and .*%, from \\d+");
         browser.inspect("advisor");
 
-        browser.type("Fresh reads, %", "100");
+        browser.type("Required fresh reads (%)", "100");
         browser.press("Advise");
-        browser.sees("cheapest none");
+        browser.sees("fastest none");
+        browser.type("Required fresh reads (%)", "0");
+        browser.press("Advise");
+        browser.sees("R = 1, W = 1 is the fastest [^.]*, but it tolerates fewer failures");
 
         assertThat(cluster.run(2, "advise", "--fresh", "1", "--after", "1s").printed())
                 .startsWith(
                         "R=1 W=1 is the cheapest of N=3 with 1 % of the reads fresh 1000 ms after")
+                .containsPattern(
+                        "^.*; but it tolerates fewer failures than the current N=3 R=2 W=2")
                 .containsPattern("\n3 +3 +0.0 ");
 
         browser.press("Load");
@@ -224,22 +237,22 @@ class ConsoleTest extends ConsoleFixture {
                             .strip();
             browser.open(closed.url(0) + "/#keys");
             browser.type("Token", "wrong" + Keys.ENTER);
-            browser.sees("the token is wrong");
+            browser.sees("the access token is invalid");
             browser.inspect("token");
 
             browser.type("Token", reader + Keys.ENTER);
             browser.press("tea");
-            browser.sees("At risk.*shop: read:pri\\*.*needs the role write:prices");
+            browser.sees("At risk.*shop: read:pri\\*.*requires the role write:prices");
             assertThat(browser.text()).doesNotContain("salaries");
             assertThat(browser.offers("Write")).isFalse();
             browser.press("Change");
-            browser.sees("Changes need the role admin");
+            browser.sees("Changes require the admin role");
             assertThat(browser.offers("Leave n1")).isFalse();
 
             browser.press("Sign out");
             browser.type("Token", admin + Keys.ENTER);
             browser.control("Leave n1");
         }
-        browser.sees("This node does not answer");
+        browser.sees("This node is not responding");
     }
 }

@@ -212,7 +212,7 @@ class IdentityProcessesTest {
         two = launch("two", "n2", 3, "--cluster", founders + ",n9=127.0.0.1:" + peers.get(4));
         awaitReady(two);
 
-        assertThat(two.errors()).contains("--cluster is ignored");
+        assertThat(two.errors()).contains("--cluster is used only to locate members");
         ProcessCluster.await(
                 "it takes part from there",
                 () -> put(0, "k", "v", Map.of("Coterie-W", "all")).status() == 204);
@@ -262,7 +262,7 @@ class IdentityProcessesTest {
         one = launch("one", "n1", 0, "--cluster", list(0, 1));
 
         awaitReady(one);
-        assertThat(one.errors()).doesNotContain("--cluster is ignored");
+        assertThat(one.errors()).doesNotContain("--cluster is used only to locate members");
     }
 
     /** It would go on as a cluster of one, and nobody could tell it better. */

@@ -136,7 +136,18 @@ class JavaClientTest {
     }
 
     @Test
-    void theExampleOfTheReadmeRuns() throws Exception {
+    void aKeyThatIsReadInTheWrongKeySpacePointsToTheOther() {
+        cluster.run(0, "put", "only-strong", "k", "v", "--strong").printed();
+        cluster.run(0, "put", "only-ordinary", "k", "v").printed();
+
+        assertThat(cluster.run(0, "get", "only-strong", "k").err())
+                .contains("under /v1/strong or with --strong");
+        assertThat(cluster.run(0, "get", "only-ordinary", "k", "--strong").err())
+                .contains("under /v1/kv or without --strong");
+    }
+
+    @Test
+    void theExampleOfTheReadmeRunsAsJava17() throws Exception {
         String readme = Files.readString(Path.of(System.getProperty("coterie.root"), "README.md"));
         String example =
                 readme.replaceFirst("(?s).*?```java\n(.*?)```.*", "$1")
@@ -148,6 +159,8 @@ class JavaClientTest {
                                 "-XX:TieredStopAtLevel=1",
                                 "-Xlog:disable",
                                 "-Xlog:all=error:stderr",
+                                "--source",
+                                "17",
                                 "-cp",
                                 System.getProperty("java.class.path"),
                                 source.toString())

@@ -79,7 +79,7 @@ class JoinProcessesTest {
             assertThat(leaver.errors()).contains("coterie: n4 has left the cluster");
             NodeUnderTest again = cluster.join(3, 0, "--standby");
             assertThat(again.exitStatus()).isEqualTo(3);
-            assertThat(again.errors()).contains("n4 is no member of the cluster any more");
+            assertThat(again.errors()).contains("n4 is no longer a member of the cluster");
 
             NodeUnderTest removed = cluster.join(4, 1, "--standby");
             assertThat(removed.line()).startsWith("ready ");
@@ -93,7 +93,7 @@ class JoinProcessesTest {
             assertThat(back.errors())
                     .contains("coterie: ", "says: node n5 has left the cluster or was removed");
             cluster.wipe(4);
-            assertRefused(cluster.join(4, 1), "n5 was a member before; ids are never given again");
+            assertRefused(cluster.join(4, 1), "n5 was a member before; ids cannot be reused");
         }
     }
 
@@ -106,7 +106,7 @@ class JoinProcessesTest {
             NodeUnderTest leaver = requireNonNull(cluster.process(1));
             assertThat(post(cluster, "n2/leave")).isEqualTo(202);
             assertThat(leaver.exitStatus()).isEqualTo(0);
-            assertThat(leaver.errors()).contains("its data are handed over");
+            assertThat(leaver.errors()).contains("handed over its data");
             readAllAt(cluster, 3);
             cluster.launch(1);
             assertThat(requireNonNull(cluster.process(1)).exitStatus()).isEqualTo(3);
@@ -180,7 +180,8 @@ class JoinProcessesTest {
             assertThat(again.errors())
                     .contains("its cluster is not new: n2 goes by its epoch 2", "--join");
             assertThat(requireNonNull(cluster.process(1)).errors())
-                    .contains("node n2 is no member of the cluster as node n1 knows it at epoch 1");
+                    .contains(
+                            "node n2 is not a member of the cluster as node n1 knows it at epoch 1");
         }
     }
 
@@ -193,12 +194,12 @@ class JoinProcessesTest {
     void whoCannotBeAMemberIsToldWhyAndTheRingStaysAsItIs() {
         try (ProcessCluster cluster = new ProcessCluster(folder, 3, 5).startAll()) {
             assertRefused(
-                    cluster.joinAs("n2", 3, 0), "n2 is a member already, at " + cluster.peer(1));
+                    cluster.joinAs("n2", 3, 0), "n2 is already a member, at " + cluster.peer(1));
             assertRefused(cluster.join(3, 4), "cannot join: 127.0.0.1:", "cannot be reached");
-            assertRefused(cluster.join(3, 0, "--replace", "n9"), "n9 is no member");
+            assertRefused(cluster.join(3, 0, "--replace", "n9"), "n9 is not a member");
             assertRefused(
                     cluster.join(3, 0, "--cluster", "n4=" + cluster.peer(3)),
-                    "--cluster and --join do not go together");
+                    "--cluster and --join cannot be combined");
             assertRefused(
                     NodeUnderTest.start(
                             folder,

@@ -111,7 +111,8 @@ class LockCommandTest {
         Ended ended = running.get();
         assertThat(ended.status()).isEqualTo(9);
         assertThat(ended.err())
-                .isEqualTo("lost: the lock is lost, and the command ended: it is no longer held\n");
+                .isEqualTo(
+                        "lost: the lock was lost, and the command was terminated: it is no longer held\n");
         assertThat(Files.readString(file())).isEqualTo("ended\n");
     }
 
@@ -252,8 +253,9 @@ class LockCommandTest {
         assertThat(Ended.of("lock", "backup").err()).contains("COMMAND");
         assertThat(Ended.of("lock", "backup", "ls", "-l").status()).isEqualTo(2);
         assertThat(shell("--ttl soon", "true").err())
-                .startsWith("coterie: --ttl 'soon' is no time");
-        assertThat(shell("--wait 1y", "true").err()).startsWith("coterie: --wait '1y' is no time");
+                .startsWith("coterie: --ttl 'soon' is not a duration");
+        assertThat(shell("--wait 1y", "true").err())
+                .startsWith("coterie: --wait '1y' is not a duration");
         assertThat(shell("--ttl 365d", "true").err()).startsWith("bad-request: ttl is \"365d\"");
         Ended missing = lock(api.port(), "--ttl 9s", "no-such-command");
         assertThat(missing.status()).isEqualTo(2);

@@ -1,8 +1,10 @@
 package coterie.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import coterie.config.SettingSources;
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -21,6 +23,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Types what the pages tell their readers to type, and sees what they show.
@@ -103,6 +107,32 @@ class ManualCommandsTest {
     @Test
     void transactionsGoAsTheyAreWritten() throws Exception {
         follow("docs/transactions.md");
+    }
+
+    @Test
+    void theDataModellingExamplesRunAsTheyAreWritten() throws Exception {
+        follow("docs/data-modelling.md");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"python, python3, example.py", "js, node, example.mjs"})
+    void theExamplesInOtherLanguagesRun(String language, String program, String file)
+            throws Exception {
+        assumeTrue(
+                outputOf("command -v " + program).contains(program), program + " is not installed");
+        String page = Files.readString(ROOT.resolve("docs/other-languages.md"));
+        String example = page.replaceFirst("(?s).*?```" + language + "\n(.*?)```.*", "$1");
+        try (ClusterHere cluster =
+                new ClusterHere(folder.resolve("data"), 3, new SettingSources()).withOwnId()) {
+            cluster.run(0, "put", "lists", "ann", "[\"milk\"]", "--json").printed();
+            cluster.run(0, "put", "lists", "ann", "[\"rice\"]", "--json").printed();
+            Files.writeString(
+                    folder.resolve(file), example.replace("http://127.0.0.1:8101", cluster.url(0)));
+
+            assertThat(outputOf(program + " " + file)).isEqualTo("milk, rice, tea\n");
+            assertThat(cluster.run(0, "get", "lists", "ann").printed().replace(" ", ""))
+                    .isEqualTo("[\"milk\",\"rice\",\"tea\"]");
+        }
     }
 
     private void follow(String page) throws Exception {

@@ -106,8 +106,7 @@ class PackedFileTest {
                         .as("the first %s bytes", length)
                         .isInstanceOf(CharConversionException.class)
                         .hasMessageContaining(
-                                "ends in the middle of its member "
-                                        + (length < first.length ? 1 : 2));
+                                "ends inside its member " + (length < first.length ? 1 : 2));
             }
         }
     }
@@ -118,8 +117,7 @@ class PackedFileTest {
         byte[] other = "{\"id\":9}\n".getBytes(StandardCharsets.UTF_8);
         assertThatThrownBy(() -> records(joined(first, other)))
                 .hasMessage(
-                        "line 3, column 1: the packed file is damaged in its member 2:"
-                                + " no packed text begins there");
+                        "line 3, column 1: the gzip file is corrupt in its member 2: it has no gzip header");
         byte[] damaged = first.clone();
         damaged[first.length - 5] ^= 1;
         assertThatThrownBy(() -> records(damaged)).hasMessageContaining("its checksum is wrong");

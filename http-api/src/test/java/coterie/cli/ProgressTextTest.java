@@ -22,8 +22,8 @@ class ProgressTextTest {
                                                 + "'copiesLeft':20,'keys':1234,'bytes':3145728,"
                                                 + "'secondsLeft':200}}")))
                 .isEqualTo(
-                        "replace n2 by n5: begin [############............] 50 %, 1234 keys, 3.0 MiB,"
-                                + " about 3 min left");
+                        "replace n2 by n5: begin [############............] 50 %, 1234 keys, 3.0"
+                                + " MiB, about 3 min left");
     }
 
     @Test
@@ -48,9 +48,9 @@ class ProgressTextTest {
                                                 + "'to':'copy','silentSeconds':75},{'member':'n2',"
                                                 + "'to':'hand-over','silentSeconds':300}]}")))
                 .isEqualTo(
-                        "join n4: begin; waits for n4 to copy (out of reach for 75 s), n2 to hand"
-                                + " over (out of reach for 5 min): bring it back, or undo the"
-                                + " change with './coterie cancel'");
+                        "join n4: begin; waits for n4 to copy (unreachable for 75 s), n2 to hand"
+                                + " over (unreachable for 5 min): restart it, or cancel the change with"
+                                + " './coterie cancel'");
     }
 
     @Test

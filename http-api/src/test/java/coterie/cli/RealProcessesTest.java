@@ -181,7 +181,7 @@ class RealProcessesTest {
             assertThat(first.line()).startsWith("ready ");
             try (NodeUnderTest second = serve(0, ports.subList(2, 3), cluster)) {
                 assertThat(second.exitStatus()).isEqualTo(1);
-                assertThat(second.errors()).contains("data folder", "in use by another process");
+                assertThat(second.errors()).contains("data directory", "in use by another process");
             }
             first.terminate();
             assertThat(first.exitStatus()).isZero();
@@ -200,15 +200,15 @@ class RealProcessesTest {
             assertThat(node.exitStatus()).isEqualTo(1);
             assertThat(node.errors())
                     .isEqualTo(
-                            "coterie: data folder "
+                            "coterie: data directory "
                                     + file
-                                    + " cannot be used: it is a file, not a folder\n");
+                                    + " cannot be used: it is a file, not a directory\n");
         }
         Path below = file.resolve("below");
         try (NodeUnderTest node = serveIn(below)) {
             assertThat(node.exitStatus()).isEqualTo(1);
             assertThat(node.errors())
-                    .startsWith("coterie: data folder " + below + " cannot be used: ")
+                    .startsWith("coterie: data directory " + below + " cannot be used: ")
                     .doesNotContain("Exception");
         }
     }
@@ -225,7 +225,7 @@ class RealProcessesTest {
         try (NodeUnderTest node = serveIn(data)) {
             assertThat(node.exitStatus()).isEqualTo(1);
             assertThat(node.errors())
-                    .startsWith("coterie: data folder " + data.resolve("shard-0"))
+                    .startsWith("coterie: data directory " + data.resolve("shard-0"))
                     .hasLineCount(1);
         }
     }
@@ -253,7 +253,8 @@ class RealProcessesTest {
                 NodeUnderTest node =
                         serve(0, List.of(taken.port()), "n1=127.0.0.1:" + ports.getFirst())) {
             assertThat(node.exitStatus()).isEqualTo(1);
-            assertThat(node.errors()).contains("cannot serve clients at 127.0.0.1:" + taken.port());
+            assertThat(node.errors())
+                    .contains("cannot listen for clients at 127.0.0.1:" + taken.port());
         }
     }
 

@@ -181,7 +181,7 @@ class RecordsTest {
         assertThatThrownBy(() -> texts(file("id,,\n1,,x\n"), "id"))
                 .hasMessage("bad-line: line 2 has 'x' in column 3, which has no name");
         assertThatThrownBy(() -> texts(file("name\nx\n"), "id"))
-                .hasMessageContaining("line 1 is neither JSON nor the head of a table");
+                .hasMessageContaining("line 1 is neither JSON nor a CSV header");
     }
 
     @Test
@@ -210,7 +210,7 @@ class RecordsTest {
                 "WINDOWS-1252");
         String nul = line + "{\"a\":\"\u0000\"}";
         assertRefused(nul.getBytes(StandardCharsets.UTF_8), "2, column 7", "NUL");
-        assertRefused(new byte[] {'P', 'K', 3, 4, 20, 0}, "no text", "ZIP");
+        assertRefused(new byte[] {'P', 'K', 3, 4, 20, 0}, "not text", "ZIP");
     }
 
     private static void assertRefused(byte[] file, String... said) {

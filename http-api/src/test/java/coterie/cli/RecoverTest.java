@@ -106,8 +106,8 @@ class RecoverTest {
         Ended shown = Ended.of("recover", "--data", data(1), "--with", file);
         assertThat(shown.status()).as(shown.err()).isZero();
         assertThat(shown.out())
-                .contains("n1 n2 n3 n4 n5 a majority is missing", "given of n3 n4 n5")
-                .contains("with n1 as the only voters", "--confirm " + clusterId);
+                .contains("majority of the voters n1 n2 n3 n4 n5 is missing", "given of n3 n4 n5")
+                .contains("with n1 as the initial voters", "--confirm " + clusterId);
         assertThat(Ended.of("recover", "--data", data(1), "--with", file, "--confirm", "x").err())
                 .contains("the cluster is " + clusterId, "nothing was changed");
         Ended done = Ended.of("recover", "--data", data(1), "--with", file, "--confirm", clusterId);
@@ -144,9 +144,9 @@ class RecoverTest {
 
         refused("is a majority", "--data", data(1), "--data", data(2), "--data", data(3));
         refused("is of n2, and so is", "--data", data(2), "--with", file);
-        refused("there is no folder", "--data", data(9));
+        refused("there is no directory", "--data", data(9));
         refused(
-                "is no node's data folder",
+                "is not a data directory",
                 "--data",
                 Files.createDirectory(folder.resolve("e")) + "");
         refused("there is no file", "--data", data(1), "--with", file + ".not");
@@ -154,9 +154,9 @@ class RecoverTest {
         byte[] bytes = Files.readAllBytes(Path.of(file));
         bytes[bytes.length - 1] ^= 1;
         Files.write(Path.of(file), bytes);
-        refused("is damaged", "--data", data(1), "--with", file);
+        refused("is corrupt", "--data", data(1), "--with", file);
         Files.copy(Path.of(data(2), agreement), Path.of(file + "2"));
-        refused("is no file that recover --export", "--data", data(1), "--with", file + "2");
+        refused("was not written by recover --export", "--data", data(1), "--with", file + "2");
         assertThat(Ended.of("recover").status()).isEqualTo(2);
         assertThat(
                         Ended.of("recover", "--data", data(1), "--export", file, "--with", file)

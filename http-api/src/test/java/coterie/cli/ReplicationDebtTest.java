@@ -28,9 +28,9 @@ class ReplicationDebtTest {
                         "HINTS FOR  HELD BY  HINTS  BYTES  OLDEST",
                         "n2         n1       17     20480  12 s",
                         "",
-                        "NODE  UNVERIFIED PARTITIONS  KEYS REPAIRED  OLDEST VERIFIED AT",
+                        "NODE  UNVERIFIED PARTITIONS  KEYS REPAIRED  LAST FULL COMPARISON",
                         "n1    2: n2/3 n1/5           4              2026-11-21T10:00:00Z",
-                        "n2    no answer              -              -");
+                        "n2    no response            -              -");
     }
 
     @Test
@@ -40,14 +40,14 @@ class ReplicationDebtTest {
                 .containsExactly(
                         "no hints",
                         "",
-                        "NODE  UNVERIFIED PARTITIONS  KEYS REPAIRED  OLDEST VERIFIED AT",
+                        "NODE  UNVERIFIED PARTITIONS  KEYS REPAIRED  LAST FULL COMPARISON",
                         "n1    none                   0              -");
     }
 
     @Test
     void pairsThatWereNeverComparedAreCounted() {
         add("n1", "{\"antiEntropy\":{\"neverVerified\":2,\"exchanges\":[{},{},{}]}}");
-        assertThat(debt.lines().getLast()).contains("never: 2 of 3");
+        assertThat(debt.lines().getLast()).contains("not yet since startup");
     }
 
     @Test

@@ -124,20 +124,21 @@ class StrongCommandsTest {
     void optionsOfOneKeySpaceAreWrongUsageInTheOther() {
         for (String option : new String[] {"--n", "--r", "--quorum", "--context", "--replica"}) {
             assertWrong(
-                    strong("get", "b", "k", option, "1"), option + " does not go with --strong");
+                    strong("get", "b", "k", option, "1"),
+                    option + " cannot be combined with --strong");
         }
         for (String option : new String[] {"--n", "--w", "--quorum", "--context"}) {
-            String expected = option + " does not go with --strong";
+            String expected = option + " cannot be combined with --strong";
             assertWrong(strong("put", "b", "k", "x", option, "1"), expected);
             assertWrong(strong("delete", "b", "k", option, "1"), expected);
             assertWrong(strong("import", "b", "no-file", option, "1"), expected);
         }
-        assertWrong(strong("export", "b", "--r", "1"), "--r does not go with --strong");
+        assertWrong(strong("export", "b", "--r", "1"), "--r cannot be combined with --strong");
         assertWrong(run("put", "b", "k", "x", "--if-absent"), "--if-absent needs --strong");
         assertWrong(run("delete", "b", "k", "--if-version", "1-1"), "--if-version needs --strong");
         assertWrong(
                 strong("put", "b", "k", "x", "--if-absent", "--if-version", "1-1"),
-                "--if-version and --if-absent exclude each other");
+                "--if-version and --if-absent cannot be combined");
     }
 
     private static void assertWrong(Ended ended, String message) {

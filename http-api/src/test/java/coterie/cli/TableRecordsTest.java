@@ -88,8 +88,7 @@ class TableRecordsTest {
                 .isInstanceOf(ProblemException.class)
                 .hasMessage("bad-line: the quote in line 3, column 4 is never closed");
         assertThatThrownBy(() -> rows("id,b\n1,\"x\"y\n"))
-                .hasMessage(
-                        "bad-line: line 2 goes on behind a quote that is closed (line 2, column 6)");
+                .hasMessage("bad-line: line 2 continues after a closing quote (line 2, column 6)");
 
         Records records = Records.of(new FileText(file(text)), "id");
         assertThatThrownBy(records::next).isInstanceOf(ProblemException.class);
@@ -101,6 +100,6 @@ class TableRecordsTest {
 
     @Test
     void aFileOfUnusualBlanksAloneHasNoHead() {
-        assertThatThrownBy(() -> rows("\f")).hasMessageContaining("neither JSON nor the head");
+        assertThatThrownBy(() -> rows("\f")).hasMessageContaining("neither JSON nor a CSV header");
     }
 }

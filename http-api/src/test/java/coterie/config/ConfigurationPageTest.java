@@ -7,6 +7,7 @@ import coterie.manual.Page;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -39,16 +40,6 @@ class ConfigurationPageTest {
         return lines;
     }
 
-    private static List<String> names() {
-        List<String> lines = new ArrayList<>();
-        lines.add("| flag | environment variable |");
-        lines.add("| --- | --- |");
-        for (Setting setting : Setting.values()) {
-            lines.add(row("`--" + setting.key() + "`", "`" + setting.variable() + "`"));
-        }
-        return lines;
-    }
-
     private static String row(String... cells) {
         return "| " + String.join(" | ", cells) + " |";
     }
@@ -58,7 +49,15 @@ class ConfigurationPageTest {
         for (Setting.Topic topic : Setting.Topic.values()) {
             PAGE.assertTable("## " + topic.title(), settings(topic));
         }
-        PAGE.assertTable("## Flags and environment variables", names());
+        for (Setting setting : Setting.values()) {
+            assertThat(setting.variable())
+                    .as("the page's rule for variables")
+                    .isEqualTo(
+                            "COTERIE_"
+                                    + setting.key()
+                                            .toUpperCase(Locale.ROOT)
+                                            .replaceAll("[.-]", "_"));
+        }
     }
 
     @ParameterizedTest

@@ -148,7 +148,7 @@ class SettingsTest {
                 .hasMessageContaining("'anti-entropie.interval'")
                 .hasMessageContaining("anti-entropy.interval");
         assertThatThrownBy(() -> Settings.from(file("partitons: 8\n")))
-                .hasMessageContaining("nearest known one is partitions");
+                .hasMessageContaining("did you mean partitions?");
         assertThat(SettingSources.nearestFlag("--anti-entropy.intervall", List.of()))
                 .isEqualTo("--anti-entropy.interval");
     }
@@ -177,8 +177,8 @@ class SettingsTest {
         assertInvalid(flag(Setting.PARTITIONS, "63"), "--partitions '63'", "power of two");
         assertInvalid(flag(Setting.PARTITIONS, "8192"), "4096");
         assertInvalid(flag(Setting.LIMITS_VALUE_BYTES, "65MiB"), "limits.value-bytes", "64MiB");
-        assertInvalid(flag(Setting.LIMITS_VALUE_BYTES, "1 furlong"), "is no size", "64MiB");
-        assertInvalid(flag(Setting.ANTI_ENTROPY_INTERVAL, "soon"), "is no time", "500ms");
+        assertInvalid(flag(Setting.LIMITS_VALUE_BYTES, "1 furlong"), "is not a size", "64MiB");
+        assertInvalid(flag(Setting.ANTI_ENTROPY_INTERVAL, "soon"), "is not a duration", "500ms");
         assertInvalid(flag(Setting.ANTI_ENTROPY_INTERVAL, "999999999999999d"), "century");
         assertInvalid(flag(Setting.HINTS_ENABLED, "yes"), "true nor false");
         assertInvalid(flag(Setting.CONSENSUS_VOTERS, "4"), "3, 5 or 7");

@@ -80,13 +80,31 @@ class SafetyTest {
         assertIs(
                 judged(3, 3),
                 Verdict.DEGRADED,
-                "n2 does not answer. It holds a replica of 8 partitions");
+                "n2 is unreachable. Restart it, or replace it. It stores a replica of 8 partitions");
 
         says("n1", report(false, List.of(), Map.of("n3", Set.of(5)), StrongStatus.NONE));
 
         assertIs(judged(3, 3), Verdict.AT_RISK, "in 1 partition.");
         assertThat(judged(3, 3).partitions().get(5).unverified()).containsExactly("n3");
         assertThat(judged(3, 3).partitions().get(5).missing()).containsExactly("n2");
+    }
+
+    @Test
+    void theCauseAndItsRemedyComeBeforeTheConsequences() {
+        says(
+                "n1",
+                report(
+                        false,
+                        List.of(new SafetyReport.Hints("n3", 3, 90, 7)),
+                        Map.of(),
+                        StrongStatus.NONE));
+        fails("n3", ReplicaState.UNREACHABLE);
+        assertThat(judged(3, 3).reasons().getFirst().text())
+                .startsWith("n3 is unreachable. Restart it");
+
+        fails("n2", ReplicaState.TIMEOUT);
+        assertThat(judged(3, 3).reasons().getFirst().text())
+                .startsWith("n2, n3 are unavailable. Restart them.");
     }
 
     @Test
@@ -108,17 +126,17 @@ class SafetyTest {
     void aDeadStandbyEndangersNothing() {
         fails("n9", ReplicaState.UNREACHABLE);
 
-        assertIs(judged(3, 3), Verdict.SAFE, "n9 does not answer");
+        assertIs(judged(3, 3), Verdict.SAFE, "n9 is unreachable");
     }
 
     @Test
     void anOlderVersionIsNeitherMissingNorVouchedFor() {
         fails("n2", ReplicaState.FAILED);
         fails("n3", ReplicaState.FAILED);
-        assertIs(judged(3, 3), Verdict.UNKNOWN, "n2 gives no report");
+        assertIs(judged(3, 3), Verdict.UNKNOWN, "n2 does not report");
 
         fails("n3", ReplicaState.UNREACHABLE);
-        assertIs(judged(3, 3), Verdict.UNKNOWN, "n2 gives no report");
+        assertIs(judged(3, 3), Verdict.UNKNOWN, "n2 does not report");
     }
 
     @Test
@@ -130,7 +148,7 @@ class SafetyTest {
                         List.of(new SafetyReport.Hints("n2", 3, 90, 7)),
                         Map.of(),
                         StrongStatus.NONE));
-        assertIs(judged(3, 3), Verdict.DEGRADED, "n1 keeps 3 hints for n2");
+        assertIs(judged(3, 3), Verdict.DEGRADED, "n1 holds 3 hints for n2");
 
         says("n1", report(true, List.of(), Map.of(), StrongStatus.NONE));
         assertIs(judged(3, 3), Verdict.DEGRADED, "full disk");

@@ -230,6 +230,16 @@ public final class ApiServer implements AutoCloseable {
         }
 
         @Override
+        public long diskBytes() {
+            return 8192;
+        }
+
+        @Override
+        public long freeBytes() {
+            return 1 << 20;
+        }
+
+        @Override
         public void storage(Consumer<List<StorageStatistics>> listener) {
             listener.accept(
                     List.of(

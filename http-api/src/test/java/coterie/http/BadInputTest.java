@@ -335,7 +335,7 @@ class BadInputTest {
         try (RawClient client = api.client()) {
             client.send(
                     "PUT /v1/kv/b/half HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\nhalf\r\n");
-            assertProblem(client.receive(), 400, "bad-request", "chunks");
+            assertProblem(client.receive(), 400, "bad-request", "chunked encoding");
             assertThat(client.isEnded()).isTrue();
         }
         assertThat(api.request("GET", "/v1/kv/b/half").status()).isEqualTo(404);

@@ -96,7 +96,7 @@ class BucketRoutesTest {
 
     @Test
     void whatIsNotAgreedOnSaysWhetherItMayYetBe() {
-        api.store.nextDecision = new Decision.NotAgreed("no voter was found");
+        api.store.nextDecision = new Decision.NotAgreed("no voter could propose");
         JsonNode never = problem(503);
         assertThat(never.get("type").asText()).endsWith(":quorum-not-met");
         assertThat(never.get("outcome").asText()).isEqualTo("not-applied");

@@ -59,13 +59,13 @@ class ClientLimitsTest {
                     api.request("GET", "/v1/node"),
                     429,
                     "overloaded",
-                    "address holds as many connections");
+                    "address has reached its limit of connections");
             assertThat(api.request("GET", "/health/live").status()).isEqualTo(200);
             try (RawClient second = from(api, 2)) {
                 assertThat(second.request("GET", "/v1/node").status()).isEqualTo(200);
                 try (RawClient third = from(api, 3)) {
                     assertProblem(
-                            third.request("GET", "/v1/node"), 429, "overloaded", "the node holds");
+                            third.request("GET", "/v1/node"), 429, "overloaded", "the node has reached its limit");
                 }
             }
             first.reset();
@@ -81,7 +81,7 @@ class ClientLimitsTest {
                 RawClient other = from(api, 2)) {
             slow.send(PUT + "Content-Length: 9\r\n\r\nhalf");
             await(api, "held.bytes", bytes -> bytes == 9);
-            assertProblem(api.request("GET", "/v1/node"), 429, "overloaded", "as many requests");
+            assertProblem(api.request("GET", "/v1/node"), 429, "overloaded", "its limit of requests");
             assertThat(other.request("GET", "/v1/node").status()).isEqualTo(200);
 
             slow.endOutput();
@@ -165,7 +165,7 @@ class ClientLimitsTest {
             deaf.send(GET);
             await(api, "held.bytes", bytes -> bytes > 0);
 
-            assertProblem(api.request("GET", "/v1/kv/b/k"), 429, "overloaded", "bytes of answers");
+            assertProblem(api.request("GET", "/v1/kv/b/k"), 429, "overloaded", "response bytes");
             assertThat(api.request("GET", "/openapi.json").status()).isEqualTo(429);
             assertThat(other.request("GET", "/v1/kv/b/k").status()).isEqualTo(200);
             deaf.reset();

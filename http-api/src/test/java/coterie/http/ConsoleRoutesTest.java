@@ -84,7 +84,7 @@ class ConsoleRoutesTest {
         assertThat(safety.get("verdict").asText()).isEqualTo("at-risk");
         assertThat(safety.at("/partitions/0/missing")).hasSize(3);
         assertThat(safety.findValuesAsText("text"))
-                .contains("n1 has a shard whose disk has failed.");
+                .contains("n1 has a shard whose disk has failed. Check the disk, then restart it.");
     }
 
     @Test
@@ -106,7 +106,20 @@ class ConsoleRoutesTest {
     @Test
     void theBucketsSayThatAMemberWasNotHeard() {
         assertThat(api.request("GET", "/v1/buckets").text())
-                .isEqualTo("{\"buckets\":[{\"name\":\"b\",\"strong\":false}],\"complete\":false}");
+                .isEqualTo(
+                        "{\"buckets\":[{\"name\":\"b\",\"strong\":false,\"properties\":{\"n\":3,\"r\":\"quorum\","
+                                + "\"w\":\"quorum\",\"quorum\":\"sloppy\",\"conflict\":\"siblings\"}}],"
+                                + "\"complete\":false}");
+    }
+
+    @Test
+    void storageHasTheVersionAndSizesOfEachMemberThatResponds() {
+        JsonNode nodes = api.request("GET", "/v1/cluster/storage").json().get("nodes");
+
+        assertThat(nodes.at("/0/storage"))
+                .hasToString(
+                        "{\"version\":\"0.1.0\",\"keys\":7,\"diskBytes\":8192,\"freeBytes\":1048576}");
+        assertThat(nodes.at("/2/storage").isNull()).isTrue();
     }
 
     @Test

@@ -40,7 +40,7 @@ class FailedAnswerTest {
         store("fine", "text/plain");
         try (RawClient client = api.client()) {
             RawClient.Response failed = client.request("GET", "/v1/kv/b/unsendable");
-            assertProblem(failed, 500, "internal", "its log says more");
+            assertProblem(failed, 500, "internal", "see the node's log");
             assertThat(failed.headers()).doesNotContainKeys("etag", "coterie-context", "evil");
             assertThat(client.request("GET", "/v1/kv/b/fine").text()).isEqualTo("fine");
         }

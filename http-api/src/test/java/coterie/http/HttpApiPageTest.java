@@ -110,7 +110,7 @@ class HttpApiPageTest {
         ofCode.add("traceparent"); // OpenTelemetry reads it
 
         Set<String> ofPage = new TreeSet<>();
-        for (String heading : List.of("## Request headers", "## Answer headers")) {
+        for (String heading : List.of("## Request headers", "## Response headers")) {
             PAGE.rows(heading)
                     .forEach(row ->
                             Page.code(row.getFirst()).forEach(name -> ofPage.add(lowerCase(name))));
@@ -139,7 +139,7 @@ class HttpApiPageTest {
     @Test
     void thePageSaysHowEachReplicaMayStand() {
         assertThat(
-                        PAGE.rows("## A quorum that was not met").stream()
+                        PAGE.rows("## Quorum failures").stream()
                                 .flatMap(row -> Page.code(row.getFirst()).stream())
                                 .toList())
                 .containsExactlyInAnyOrderElementsOf(
@@ -156,11 +156,11 @@ class HttpApiPageTest {
                         "key", Key.MAX_KEY_BYTES,
                         "context", ContextTokens.MAX_LENGTH,
                         "request line", HttpApi.MAX_LINE_BYTES,
-                        "headers together", HttpApi.MAX_HEADER_BYTES,
-                        "properties of a bucket", BucketRoutes.MAX_BODY_BYTES,
-                        "change of a member", MemberRoutes.MAX_BODY_BYTES,
-                        "keys of a page", ListRequest.MAX_LIMIT,
-                        "buckets with properties of their own", AgreedState.MAX_BUCKETS);
+                        "all headers", HttpApi.MAX_HEADER_BYTES,
+                        "bucket properties", BucketRoutes.MAX_BODY_BYTES,
+                        "member change", MemberRoutes.MAX_BODY_BYTES,
+                        "keys per page", ListRequest.MAX_LIMIT,
+                        "buckets with properties", AgreedState.MAX_BUCKETS);
         List<String> rows =
                 PAGE.rows("## Limits").stream().map(row -> row.get(0) + ": " + row.get(1)).toList();
         limits.forEach((name, limit) ->

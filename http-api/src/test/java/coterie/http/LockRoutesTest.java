@@ -80,7 +80,7 @@ class LockRoutesTest {
                     clients.submit(() -> take("{\"owner\":\"b\",\"wait\":\"50s\"}"));
             strong.awaitRequests(4);
             api.gate.drain();
-            assertProblem(waiting.get(), 503, "not-ready", "the node stops");
+            assertProblem(waiting.get(), 503, "not-ready", "the node is stopping");
         }
         assertProblem(take("{\"owner\":\"c\"}"), 503, "not-ready", "draining");
     }
@@ -135,16 +135,22 @@ class LockRoutesTest {
 
     @Test
     void whatIsWrongWithATokenIsNamed() {
-        assertProblem(renew("{\"token\":1}"), 400, "bad-request", "token is 1", "nobody has ever");
+        assertProblem(
+                renew("{\"token\":1}"),
+                400,
+                "bad-request",
+                "token is 1",
+                "has never been acquired");
         assertProblem(release("1"), 400, "bad-request", "token is 1", "lock 'backup'");
         take("{\"owner\":\"a\"}");
         assertProblem(renew("{\"token\":2}"), 400, "bad-request", "token is 2", "is 1");
         for (String token : List.of("0", "-1", "1.5", "\"1\"", "null", "9999999999999999999")) {
             String body = "{\"token\":" + token + "}";
-            assertProblem(renew(body), 400, "bad-request", "token is ", "from 1 on");
+            assertProblem(renew(body), 400, "bad-request", "token is ", "positive number");
         }
         for (String token : List.of("", "0", "-1", "x", "9999999999999999999")) {
-            assertProblem(release(token), 400, "bad-request", "token is " + token, "from 1 on");
+            assertProblem(
+                    release(token), 400, "bad-request", "token is " + token, "positive number");
         }
         assertProblem(api.request("DELETE", LOCK), 400, "bad-request", "token");
         assertProblem(api.request("DELETE", LOCK + "?tok=1"), 400, "bad-request", "'tok'");
@@ -167,7 +173,12 @@ class LockRoutesTest {
     void aFailureIsThatOfTheStrongKey() {
         strong.next = new Failure.QuorumNotMet(2, 1, List.of(), Failure.Outcome.NOTHING_DONE);
         RawClient.Response failed = take("{\"owner\":\"a\"}");
-        assertProblem(failed, 503, "quorum-not-met", "1 of 2", "nothing was written");
+        assertProblem(
+                failed,
+                503,
+                "quorum-not-met",
+                "2 replicas must respond, but only 1 did",
+                "nothing was written");
         assertThat(failed.json().get("outcome").asText()).isEqualTo("not-applied");
         strong.next = Failure.Overloaded.OVERLOADED;
         assertProblem(renew("{\"token\":1}"), 429, "overloaded");

@@ -84,7 +84,7 @@ class MemberRoutesTest {
         assertThat(post("/v1/cluster/cancel?dryRun=true").status()).isEqualTo(200);
         assertThat(cluster().get("change").isNull()).isFalse();
         post("/v1/cluster/cancel");
-        assertProblem(post("/v1/cluster/cancel?dryRun=true"), 409, "conflict", "no change");
+        assertProblem(post("/v1/cluster/cancel?dryRun=true"), 409, "conflict", "no ring change");
         assertProblem(post("/v1/cluster/members/n9/leave?dryRun=true"), 404, "not-found", "n9");
     }
 
@@ -226,14 +226,14 @@ class MemberRoutesTest {
     @Test
     void oneChangeAtATimeAndNoneBelowN() {
         post(N2 + "/leave");
-        assertProblem(post(N3 + "/remove"), 409, "conflict", "under way (n2 leaves)");
-        assertProblem(api.send("PATCH", N2, "{\"weight\":2}"), 409, "conflict", "under way");
+        assertProblem(post(N3 + "/remove"), 409, "conflict", "in progress (n2 leaves)");
+        assertProblem(api.send("PATCH", N2, "{\"weight\":2}"), 409, "conflict", "in progress");
         RawClient.Response cancelled = post("/v1/cluster/cancel");
         assertThat(cancelled.status()).isEqualTo(202);
         assertThat(cancelled.json().at("/change/member").asText()).isEqualTo("n2");
         assertThat(cancelled.json().get("cancelled").asBoolean()).isTrue();
         assertThat(cancelled.json().get("step").asText()).isEqualTo("settled");
-        assertProblem(post("/v1/cluster/cancel"), 409, "conflict", "no change");
+        assertProblem(post("/v1/cluster/cancel"), 409, "conflict", "no ring change");
         finish(N2);
         // Three are left, and a bucket's n is 3 unless it was set.
         assertProblem(post(N3 + "/remove"), 409, "conflict", "force");
@@ -257,13 +257,13 @@ class MemberRoutesTest {
 
     @Test
     void whatIsNotAgreedOnSaysWhetherItMayYetBe() {
-        api.store.nextDecision = new Decision.NotAgreed("no voter was found");
+        api.store.nextDecision = new Decision.NotAgreed("no voter could propose");
         RawClient.Response never = post(N2 + "/leave");
-        assertProblem(never, 503, "quorum-not-met", "the ring stays as it is");
+        assertProblem(never, 503, "quorum-not-met", "the ring was not changed");
         assertThat(never.json().get("outcome").asText()).isEqualTo("not-applied");
         api.store.nextDecision = new Decision.Unknown();
         RawClient.Response perhaps = post("/v1/cluster/cancel");
-        assertProblem(perhaps, 503, "quorum-not-met", "may yet");
+        assertProblem(perhaps, 503, "quorum-not-met", "may still take effect");
         assertThat(perhaps.json().get("outcome").asText()).isEqualTo("unknown");
         assertThat(perhaps.json().at("/replicas/n3").asText()).isEqualTo("unreachable");
     }

@@ -54,7 +54,7 @@ class SessionRoutesTest {
                 api.request("GET", K, "Coterie-Session: 1", "Coterie-Consistency: eventual"),
                 400,
                 "bad-request",
-                "beside");
+                "with Coterie-Session");
     }
 
     @Test
@@ -64,7 +64,7 @@ class SessionRoutesTest {
                         new Failure.NoLease(FakeStore.N1),
                         new Failure.QuorumNotMet(2, 1, List.of(), Failure.Outcome.NOTHING_DONE))) {
             api.store.nextRead = failure;
-            assertProblem(api.request("GET", K, SESSION), 503, "quorum-not-met", "goes on without");
+            assertProblem(api.request("GET", K, SESSION), 503, "quorum-not-met", "retry without");
         }
     }
 

@@ -250,7 +250,7 @@ class StrongRoutesTest {
                 api.put(K, "x", "Coterie-Fence: other=0"),
                 400,
                 "bad-request",
-                "nobody has ever taken");
+                "has never been acquired");
         assertThat(api.request("GET", K).status()).isEqualTo(404);
     }
 
@@ -311,14 +311,20 @@ class StrongRoutesTest {
                         new ReplicaReport(Target.primary(new NodeId("n2")), ReplicaState.TIMEOUT));
         strong.next = new Failure.QuorumNotMet(2, 1, reports, Failure.Outcome.UNKNOWN);
         RawClient.Response write = api.put(K, "x");
-        assertProblem(write, 503, "quorum-not-met", "1 of 2", "n2 timeout", "may surface later");
+        assertProblem(
+                write,
+                503,
+                "quorum-not-met",
+                "2 replicas must respond",
+                "n2 timed out",
+                "may still take effect");
         assertThat(write.json().get("outcome").asText()).isEqualTo("unknown");
         strong.next = new Failure.QuorumNotMet(2, 1, reports, Failure.Outcome.NOTHING_DONE);
         assertThat(api.request("DELETE", K).json().get("outcome").asText())
                 .isEqualTo("not-applied");
         strong.next = new Failure.QuorumNotMet(2, 1, reports, Failure.Outcome.NOTHING_DONE);
         RawClient.Response read = api.request("GET", K);
-        assertProblem(read, 503, "quorum-not-met", "1 of 2");
+        assertProblem(read, 503, "quorum-not-met", "2 replicas must respond");
         assertThat(read.json().has("outcome")).isFalse();
         assertThat(api.request("GET", "/metrics").text())
                 .containsPattern("unknown\\S* 1(\\.0)?\\n");

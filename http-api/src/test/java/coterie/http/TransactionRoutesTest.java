@@ -93,8 +93,8 @@ class TransactionRoutesTest {
             delimiter = '|',
             quoteCharacter = '`',
             value = {
-                "{'bucket':'b','key':'%6b'}|names 'b/k' again",
-                "{'bucket':'/v1/kv/carts','key':'x'}|ordinary keys take no part",
+                "{'bucket':'b','key':'%6b'}|repeats 'b/k'",
+                "{'bucket':'/v1/kv/carts','key':'x'}|only strong keys can take part",
                 "{'bucket':'~transactions','key':'x'}|'~transactions' as bucket",
                 "{'bucket':'b'}|lacks 'key'",
                 "{'bucket':'b','key':''}|1 to 400 bytes",
@@ -106,7 +106,7 @@ class TransactionRoutesTest {
                 "{'bucket':'b','key':'x','ifVersion':null}|'null' as ifVersion",
                 "{'bucket':'b','key':'x','ifVersion':'new'}|'new' as ifVersion",
                 "{'bucket':'b','key':'x','ifVersion':'a-1','ifAbsent':true}|one condition",
-                "{'bucket':'b','key':'x','ifAbsent':false}|true, or left out",
+                "{'bucket':'b','key':'x','ifAbsent':false}|true or omitted",
                 "{'bucket':'b','key':'x','json':1,'delete':true}|[json, delete]",
                 "{'bucket':'b','key':'x','base64':'!'}|base64",
                 "{'bucket':'b','key':'x','contentType':'a/b'}|has a contentType",
@@ -124,7 +124,7 @@ class TransactionRoutesTest {
         for (int length = 0; length < whole.length(); length++) {
             assertProblem(api.put(T, whole.substring(0, length)), 400, "bad-request");
         }
-        assertProblem(api.put(T, whole + whole), 400, "bad-request", "more follows");
+        assertProblem(api.put(T, whole + whole), 400, "bad-request", "unexpected text follows");
         assertThat(api.put(T, whole).status()).isEqualTo(200);
         assertThatThrownBy(() -> KeysBody.keys(whole.getBytes(StandardCharsets.UTF_16)))
                 .hasMessageContaining("UTF-8");
@@ -142,7 +142,7 @@ class TransactionRoutesTest {
                 api.put(T, body(CHECK), "Coterie-Fence: job=1"),
                 400,
                 "bad-request",
-                "nobody has ever taken");
+                "has never been acquired");
         assertProblem(
                 api.put(T, body(entries(1, ",'text':'" + "x".repeat(1_001) + "'"))),
                 413,
@@ -183,7 +183,7 @@ class TransactionRoutesTest {
                 "token 2");
         assertProblem(ending(StrongOutcome.IdInUse.ID_IN_USE), 409, "id-in-use", "'t1'");
         RawClient.Response contended = ending(new Failure.Contended(K));
-        assertProblem(contended, 503, "contended", "'b/k'", "send the same again");
+        assertProblem(contended, 503, "contended", "'b/k'", "send the same request again");
         assertThat(contended.json().path("outcome").asText()).isEqualTo("unknown");
     }
 

@@ -55,7 +55,12 @@ class UnmetRequestTest {
                                 Target.primary(new NodeId("n3")), ReplicaState.UNREACHABLE));
         api.store.nextWrite = new Failure.QuorumNotMet(2, 1, reports, Failure.Outcome.UNKNOWN);
         RawClient.Response write = api.put("/v1/kv/b/k", "x");
-        assertProblem(write, 503, "quorum-not-met", "1 of 2", "n2 timeout, n3 unreachable");
+        assertProblem(
+                write,
+                503,
+                "quorum-not-met",
+                "2 replicas must respond, but n2 timed out, n3 is unreachable",
+                "a lower W may succeed");
         assertThat(write.json().get("required").asInt()).isEqualTo(2);
         assertThat(write.json().get("received").asInt()).isEqualTo(1);
         assertThat(write.json().get("outcome").asText()).isEqualTo("unknown");
@@ -63,7 +68,7 @@ class UnmetRequestTest {
                 .isEqualTo("{\"n4(for n1)\":\"ok\",\"n2\":\"timeout\",\"n3\":\"unreachable\"}");
         api.store.nextRead = new Failure.QuorumNotMet(2, 1, reports, Failure.Outcome.NOTHING_DONE);
         RawClient.Response read = api.request("GET", "/v1/kv/b/k");
-        assertProblem(read, 503, "quorum-not-met", "1 of 2");
+        assertProblem(read, 503, "quorum-not-met", "2 replicas must respond", "a lower R");
         assertThat(read.json().has("outcome")).isFalse();
     }
 
@@ -72,7 +77,7 @@ class UnmetRequestTest {
         api.store.nextList =
                 new Failure.QuorumNotMet(1, 0, List.of(), Failure.Outcome.NOTHING_DONE);
         RawClient.Response list = api.request("GET", "/v1/kv/b");
-        assertProblem(list, 503, "quorum-not-met", "0 of 1");
+        assertProblem(list, 503, "quorum-not-met", "1 replica must respond, but only 0 did");
         assertThat(list.header("Coterie-Coordinator")).isEqualTo("n1");
         assertThat(list.header("Coterie-Epoch")).isNotNull();
     }

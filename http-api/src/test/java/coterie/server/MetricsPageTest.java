@@ -9,6 +9,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -16,6 +17,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -88,40 +90,48 @@ class MetricsPageTest {
         }
     }
 
-    /** Rows of name, type, labels and meaning, each of the first three as code. */
+    /** The rows of a section by the name in their first cell, which must be unique. */
     private static Map<String, List<String>> rows(String heading) {
         Map<String, List<String>> rows = new TreeMap<>();
         PAGE.rows(heading)
-                .forEach(row -> rows.put(Page.code(row.getFirst()).iterator().next(), row));
+                .forEach(row ->
+                        assertThat(rows.put(Page.code(row.getFirst()).iterator().next(), row))
+                                .isNull());
         return rows;
     }
 
     @Test
-    void thePageNamesEachMetricOfTheNodeWithItsTypeAndLabels() {
-        Map<String, List<String>> rows = rows("## Metrics of the node");
-        Set<String> ofNode = new TreeSet<>(METRICS.keySet());
-        ofNode.removeIf(name -> !name.startsWith("coterie_"));
-        assertThat(rows.keySet()).isEqualTo(ofNode);
-        rows.forEach((name, row) -> {
-            Metric metric = METRICS.getOrDefault(name, new Metric());
-            assertThat(row.get(1)).as(name).isEqualTo(metric.type);
-            Set<String> labels = new TreeSet<>(metric.labels.keySet());
-            labels.remove("le"); // all histograms have it
-            assertThat(Page.code(row.get(2))).as(name).isEqualTo(labels);
+    void thePageHasEachMetricOfTheNodeWithItsTypeLabelsAndHelp() {
+        List<String> table =
+                new ArrayList<>(
+                        List.of("| name | type | labels | meaning |", "| --- | --- | --- | --- |"));
+        METRICS.forEach((name, metric) -> {
+            if (name.startsWith("coterie_")) {
+                String labels =
+                        metric.labels.keySet().stream()
+                                .filter(label -> !label.equals("le")) // all histograms have it
+                                .map(label -> "`" + label + "`")
+                                .collect(Collectors.joining(", "));
+                table.add(
+                        "| `%s` | %s | %s | %s |"
+                                .formatted(name, metric.type, labels, metric.help));
+            }
         });
+        PAGE.assertTable("## Node metrics", table);
     }
 
     @Test
     void thePageNamesEachMetricOfTheProcess() {
         Set<String> ofProcess = new TreeSet<>(METRICS.keySet());
         ofProcess.removeIf(name -> name.startsWith("coterie_"));
-        assertThat(rows("## Metrics of the process").keySet()).containsAll(ofProcess);
+        assertThat(Page.code(String.join(" ", PAGE.section("## Process metrics"))))
+                .containsAll(ofProcess);
     }
 
     @Test
     void thePageNamesEachValueOfALabelThatTheCodeGives() {
         assertThat(rows("## Events").keySet()).isEqualTo(values("coterie_events_total", "event"));
-        assertThat(rows("## Events of the consensus").keySet())
+        assertThat(rows("## Consensus events").keySet())
                 .isEqualTo(values("coterie_consensus_events_total", "event"));
         Map<String, Set<String>> ofPage = new TreeMap<>();
         rows("## Labels").forEach((label, row) -> ofPage.put(label, Page.code(row.get(1))));

@@ -14,7 +14,7 @@ class ChainTest {
         long early = chain.known();
         assertThat(chain.read(early, first)).isNull();
         assertThat(chain.read(early, Chain.Link.NONE)).isNull();
-        assertThat(chain.read(chain.known(), Chain.Link.NONE)).contains("after place 1");
+        assertThat(chain.read(chain.known(), Chain.Link.NONE)).contains("after position 1");
         assertThat(chain.written(early, first)).isNull();
     }
 
@@ -27,16 +27,16 @@ class ChainTest {
     @Test
     void aRefusedWriteIsNeverReadBeforeOrAfter() {
         assertThat(chain.refused(first)).isNull();
-        assertThat(chain.read(0, first)).contains("refused");
+        assertThat(chain.read(0, first)).contains("rejected");
         Chain.Link second = chain.begin(1);
         assertThat(chain.read(0, second)).isNull();
-        assertThat(chain.refused(second)).contains("was read");
+        assertThat(chain.refused(second)).contains("was later read");
     }
 
     @Test
     void aFailedConditionNeedsAWinnerAndShowsItsPlace() {
         assertThat(chain.lost(chain.begin(1))).isNull();
-        assertThat(chain.read(chain.known(), Chain.Link.NONE)).contains("after place 1");
+        assertThat(chain.read(chain.known(), Chain.Link.NONE)).contains("after position 1");
         assertThat(chain.lost(first)).contains("no other write");
     }
 }

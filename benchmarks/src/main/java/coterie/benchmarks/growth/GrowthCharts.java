@@ -40,7 +40,7 @@ final class GrowthCharts {
         return new LineChart(
                 axis.title(),
                 coterie.benchmarks.charts.Axis.logarithmic(axis.unit()),
-                coterie.benchmarks.charts.Axis.logarithmic("processor time of all nodes, µs"),
+                coterie.benchmarks.charts.Axis.logarithmic("CPU time of all nodes, µs"),
                 series);
     }
 

@@ -25,12 +25,11 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = {
-            "Measures what a request costs as the number of keys grows, of siblings, of nodes, of partitions, or"
-                    + " the length of values: the nodes' processor time, and latencies. It starts clusters of"
-                    + " its own, in processes of their own, and removes them.",
-            "All but what grows stays as it is: 3 nodes, 64 partitions, N = 3, values of 100 bytes, synced;"
-                    + " 100,000 keys where nodes or partitions grow, 1,000 where siblings or values do. Each"
-                    + " request goes to a node that holds its key."
+            "Measures the CPU time and latency of a request as keys, siblings, value size, nodes or"
+                    + " partitions grow. It starts and removes its own clusters.",
+            "Everything else stays fixed: 3 nodes, 64 partitions, N = 3, synced values of 100"
+                    + " bytes; 100,000 keys when nodes or partitions grow, and 1,000 when siblings or"
+                    + " values grow. Each request goes to a replica of its key."
         },
         footer = "coterie bench growth --only keys --short")
 public final class GrowthCommand implements Callable<Integer> {
@@ -39,7 +38,7 @@ public final class GrowthCommand implements Callable<Integer> {
 
     @Spec private @Nullable CommandSpec spec;
 
-    @Option(names = "--short", description = "0.5 s for each figure, and fewer of them.")
+    @Option(names = "--short", description = "Measure fewer points, for 0.5 s each.")
     private boolean isShort;
 
     @Option(
@@ -53,13 +52,13 @@ public final class GrowthCommand implements Callable<Integer> {
             names = "--values",
             paramLabel = "COUNT",
             split = ",",
-            description = "How far the one axis chosen by --only grows, the least first.")
+            description = "The values to measure on the axis chosen by --only, in ascending order.")
     private List<Integer> values = List.of();
 
     @Option(
             names = "--seconds",
             paramLabel = "SECONDS",
-            description = "For each figure. Default: 1.5, or 0.5 with --short.")
+            description = "Seconds for each measurement. Default: 1.5, or 0.5 with --short.")
     private @Nullable Double seconds;
 
     @Option(
@@ -74,7 +73,8 @@ public final class GrowthCommand implements Callable<Integer> {
             paramLabel = "COUNT",
             defaultValue = "64",
             description =
-                    "For each three nodes, each with one request in flight. Default: ${DEFAULT-VALUE}.")
+                    "Clients for every three nodes, each with one request in flight. Default:"
+                            + " ${DEFAULT-VALUE}.")
     private int clients;
 
     @Option(
@@ -82,7 +82,7 @@ public final class GrowthCommand implements Callable<Integer> {
             split = ",",
             paramLabel = "WORD",
             defaultValue = "./coterie",
-            description = "The command that runs Coterie, its words separated by commas.")
+            description = "The command that runs Coterie, with commas between its words.")
     private List<String> launcher = List.of();
 
     @Mixin private final TableOptions tables = new TableOptions();
@@ -151,7 +151,7 @@ public final class GrowthCommand implements Callable<Integer> {
             return Axis.valueOf(label.toUpperCase(Locale.ROOT));
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
-                    "--only '" + label + "' is none of keys, siblings, bytes, nodes, partitions",
+                    "--only '" + label + "' is not one of keys, siblings, bytes, nodes, partitions",
                     e);
         }
     }

@@ -15,14 +15,13 @@ public final class ClusterOptions {
             paramLabel = "URL",
             defaultValue = "http://127.0.0.1:8101,http://127.0.0.1:8102,http://127.0.0.1:8103",
             description =
-                    "Address of a node; repeat it or separate several by commas. The clients are spread over"
-                            + " them. Default: the three nodes of ./coterie dev.")
+                    "The URL of a node; repeat it or give a comma-separated list. Clients are"
+                            + " spread across the nodes. Default: the three nodes of ./coterie dev.")
     private List<String> urls = List.of();
 
     @Option(
             names = "--owner-only",
-            description =
-                    "Send each request to a node that holds its key, as the cluster's ring says at the start.")
+            description = "Send each request to a replica of its key, by the ring at the start.")
     private boolean ownerOnly;
 
     @Option(
@@ -30,7 +29,8 @@ public final class ClusterOptions {
             split = ",",
             paramLabel = "PID",
             description =
-                    "Process ids of the nodes, to measure their processor time; asked of the nodes unless given.")
+                    "The process ids of the nodes, for measuring CPU time. Default: those that the"
+                            + " nodes report.")
     private List<Long> serverPids = List.of();
 
     /**

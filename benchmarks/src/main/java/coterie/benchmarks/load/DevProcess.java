@@ -114,7 +114,7 @@ public final class DevProcess implements AutoCloseable {
         kill();
         restart();
         if (returned.tasks().isEmpty()) {
-            throw new IOException("only Linux tells the processor time of a node's threads");
+            throw new IOException("only Linux reports the CPU time of a node's threads");
         }
         return new CpuTime(List.of(process.pid()), () -> returned.used());
     }

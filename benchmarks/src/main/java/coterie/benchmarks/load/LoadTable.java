@@ -106,7 +106,7 @@ public final class LoadTable {
         charts.put(
                 "cost",
                 new BarChart(
-                        "Processor time of all nodes together",
+                        "CPU time of all nodes",
                         "µs for each operation",
                         "",
                         variants,

@@ -18,7 +18,7 @@ public final class PlanOptions {
             paramLabel = "SECONDS",
             defaultValue = "5",
             description =
-                    "How long each run goes on before it is measured. Default: ${DEFAULT-VALUE}.")
+                    "How long each run warms up before it is measured. Default: ${DEFAULT-VALUE}.")
     private double warmup;
 
     @Option(
@@ -26,7 +26,8 @@ public final class PlanOptions {
             paramLabel = "COUNT",
             defaultValue = "1",
             description =
-                    "How often each variant is run; medians are reported. Default: ${DEFAULT-VALUE}.")
+                    "How often each variant is run; medians are reported. Default:"
+                            + " ${DEFAULT-VALUE}.")
     private int runs;
 
     @Option(
@@ -39,7 +40,7 @@ public final class PlanOptions {
             names = "--keys",
             paramLabel = "COUNT",
             defaultValue = "100000",
-            description = "How many keys it has. Default: ${DEFAULT-VALUE}.")
+            description = "The number of keys. Default: ${DEFAULT-VALUE}.")
     private int keys;
 
     @Option(
@@ -55,9 +56,9 @@ public final class PlanOptions {
             defaultValue = "true",
             fallbackValue = "true",
             description =
-                    "A write carries a context of its key: the last that any client got, as requests of one"
-                            + " application server might, or the last that this client got, which makes"
-                            + " siblings of most writes. Default: shared.")
+                    "Whether a write sends the last context that any client received for its key,"
+                            + " like the requests of one application server, or only its own client's,"
+                            + " which turns most writes into siblings. Default: shared.")
     private boolean sharedContexts;
 
     @Option(
@@ -65,7 +66,7 @@ public final class PlanOptions {
             paramLabel = "COUNT",
             defaultValue = "4096",
             description =
-                    "How many contexts a client holds at the most that shares none."
+                    "The maximum number of contexts that a client keeps when they are not shared."
                             + " Default: ${DEFAULT-VALUE}.")
     private int contextsPerClient;
 
@@ -73,23 +74,20 @@ public final class PlanOptions {
             names = "--patience-ms",
             paramLabel = "MILLIS",
             defaultValue = "10000",
-            description =
-                    "How long a client waits for an answer before it counts a failure."
-                            + " Default: ${DEFAULT-VALUE}.")
+            description = "The client's timeout for a response. Default: ${DEFAULT-VALUE}.")
     private int patienceMillis;
 
     @Option(
             names = "--threads",
             paramLabel = "COUNT",
             defaultValue = "1",
-            description = "Threads of the generator. Default: ${DEFAULT-VALUE}.")
+            description = "Threads of the load generator. Default: ${DEFAULT-VALUE}.")
     private int threads;
 
     @Option(
             names = "--seed",
             defaultValue = "1",
-            description =
-                    "Of all that is drawn: keys, operations, values. Default: ${DEFAULT-VALUE}.")
+            description = "The seed for keys, operations and values. Default: ${DEFAULT-VALUE}.")
     private long seed;
 
     public Plan plan() {

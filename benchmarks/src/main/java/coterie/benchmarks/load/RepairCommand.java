@@ -28,13 +28,13 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = {
-            "Measures what clients feel while a cluster mends itself: starts one of three nodes, loads the"
-                    + " keys, and runs the same load quietly and beside each kind of repair, in turn.",
-            "Ratios are to the mean of the quiet runs before and after; those of quiet runs are to the quiet"
-                    + " run before, which is the noise.",
-            "'server µs' is the processor time of the whole cluster over the operations that succeeded:"
-                    + " whatever repair takes is in it. 'at work' is the share of the time measured in which"
-                    + " there was something to mend."
+            "Measures how repair affects clients. It starts three nodes, loads the keys, and"
+                    + " alternates runs without repair and with each kind of repair.",
+            "Ratios are relative to the mean of the quiet runs before and after. A quiet run's"
+                    + " ratio is relative to the previous quiet run, and shows the noise.",
+            "'server µs' is the CPU time of the whole cluster per successful operation, including"
+                    + " repair. 'at work' is the share of the measured time in which repair was"
+                    + " running."
         },
         footer = "coterie bench repair --work HANDOFF")
 public final class RepairCommand implements Callable<Integer> {
@@ -50,7 +50,8 @@ public final class RepairCommand implements Callable<Integer> {
             names = "--work",
             split = ",",
             defaultValue = "ANTI_ENTROPY,HANDOFF,REBUILD,REFILL",
-            description = "What is mended: ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
+            description =
+                    "The kind of repair: ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
     private List<RepairWork> works = List.of();
 
     @Option(
@@ -58,21 +59,20 @@ public final class RepairCommand implements Callable<Integer> {
             paramLabel = "SECONDS",
             defaultValue = "8",
             description =
-                    "How long clients write, as fast as they can, while the node is away that is to get hints."
+                    "How long clients write at full speed while the target of the hints is down."
                             + " Default: ${DEFAULT-VALUE}.")
     private double awaySeconds;
 
     @Option(
             names = "--staying",
-            description =
-                    "Leave the threads of the node that comes and goes out of 'server µs'. Linux only.")
+            description = "Exclude the threads of the restarted node from 'server µs'. Linux only.")
     private boolean countsStaying;
 
     @Option(
             names = "--http-port",
             paramLabel = "PORT",
             defaultValue = "8401",
-            description = "Of the first node. Default: ${DEFAULT-VALUE}.")
+            description = "The HTTP port of the first node. Default: ${DEFAULT-VALUE}.")
     private int httpPort;
 
     @Option(
@@ -80,7 +80,7 @@ public final class RepairCommand implements Callable<Integer> {
             split = ",",
             paramLabel = "WORD",
             defaultValue = "./coterie",
-            description = "The command that runs Coterie, its words separated by commas.")
+            description = "The command that runs Coterie, with commas between its words.")
     private List<String> launcher = List.of();
 
     /** Made by the command line. */
@@ -94,7 +94,8 @@ public final class RepairCommand implements Callable<Integer> {
             List<Variant> variants = variantOptions.variants();
             if (variants.size() > 1 || works.contains(RepairWork.QUIET)) {
                 throw new IllegalArgumentException(
-                        "the quiet run is what all are compared with, and there is nothing else to compare");
+                        "the quiet run is what all are compared with, and there is nothing else to"
+                                + " compare");
             }
             return measure(
                             planOptions.plan(),

@@ -10,17 +10,17 @@ public final class VariantOptions {
             names = "--mix",
             defaultValue = "A",
             description =
-                    "A: half reads, half writes. B: 95 %% reads. C: reads alone. W: writes alone."
-                            + " M: each read is followed by a write that merges what it found."
-                            + " Default: ${DEFAULT-VALUE}.")
+                    "A: 50%% reads. B: 95%% reads. C: only reads. W: only writes. M: each read is"
+                            + " followed by a write that merges its siblings. Default:"
+                            + " ${DEFAULT-VALUE}.")
     private Mix mix = Mix.A;
 
     @Option(
             names = "--distribution",
             defaultValue = "zipfian",
             description =
-                    "How often which key: ${COMPLETION-CANDIDATES} (YCSB's scrambled zipfian, theta 0.99)."
-                            + " Default: ${DEFAULT-VALUE}.")
+                    "The key distribution: ${COMPLETION-CANDIDATES} (YCSB's scrambled zipfian,"
+                            + " theta 0.99). Default: ${DEFAULT-VALUE}.")
     private KeyDistribution.Name distribution = KeyDistribution.Name.zipfian;
 
     @Option(
@@ -28,7 +28,7 @@ public final class VariantOptions {
             paramLabel = "COUNT",
             defaultValue = "64",
             description =
-                    "Clients, each with one request in flight at the most. Default: ${DEFAULT-VALUE}.")
+                    "Clients, each with at most one request in flight. Default: ${DEFAULT-VALUE}.")
     private int clients;
 
     @Option(
@@ -36,15 +36,16 @@ public final class VariantOptions {
             paramLabel = "PER_SECOND",
             defaultValue = "0",
             description =
-                    "Requests per second, at equal distances whatever the answers do; latency counts from when"
-                            + " a request was due, so that none is omitted while a server stalls. Without it, each"
-                            + " client sends its next request on the answer to its last.")
+                    "Requests per second, sent at fixed intervals. Latency counts from when a"
+                            + " request was due, which avoids coordinated omission. Without this"
+                            + " option, each client sends its next request after the previous"
+                            + " response.")
     private double rate;
 
     @Option(names = "--n", description = "Replicas of each key. Default: the bucket's.")
     private @Nullable String n;
 
-    @Option(names = "--r", description = "Replies that a read waits for. Default: the bucket's.")
+    @Option(names = "--r", description = "Responses that a read waits for. Default: the bucket's.")
     private @Nullable String r;
 
     @Option(
@@ -63,7 +64,7 @@ public final class VariantOptions {
     @Option(
             names = "--timeout-ms",
             paramLabel = "MILLIS",
-            description = "How long a node may take for a request. Default: the node's.")
+            description = "The node's timeout for a request. Default: the node's.")
     private @Nullable String timeoutMillis;
 
     @Option(
@@ -71,9 +72,10 @@ public final class VariantOptions {
             arity = "1..*",
             paramLabel = "NAME=VALUE[,NAME=VALUE...]",
             description =
-                    "Variants to compare in one run, interleaved, each on top of the other options: --compare"
-                            + " w=1 w=2 w=3, or --compare r=1,w=3 r=2,w=2. Ratios are to the first. Names: n, r, w,"
-                            + " quorum, mix, distribution, clients, rate, strong (true or false).")
+                    "Variants to compare in interleaved runs, each added to the other options:"
+                            + " --compare w=1 w=2 w=3, or --compare r=1,w=3 r=2,w=2. Ratios are"
+                            + " relative to the first. Names: n, r, w, quorum, mix, distribution,"
+                            + " clients, rate, strong (true or false).")
     private List<String> compare = List.of();
 
     public List<Variant> variants() {

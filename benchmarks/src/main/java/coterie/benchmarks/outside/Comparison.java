@@ -70,9 +70,9 @@ final class Comparison {
 
     /** Coterie and the other stores. */
     List<Section> beside() throws IOException, InterruptedException {
-        Section writes = compared("writes", "Writes alone", under(Mix.W, stores));
-        Section mixed = compared("mixed", "Half reads, half writes", stores);
-        Section reads = compared("reads", "Reads alone", under(Mix.C, stores));
+        Section writes = compared("writes", "Only writes", under(Mix.W, stores));
+        Section mixed = compared("mixed", "50% reads", stores);
+        Section reads = compared("reads", "Only reads", under(Mix.C, stores));
         List<Section> sections = new ArrayList<>(List.of(mixed, writes, reads));
         sections.addAll(strongKeys());
         return sections;
@@ -87,7 +87,7 @@ final class Comparison {
         Section single =
                 compared(
                         "bare",
-                        "Reads at R = 1, and a Vert.x server that answers a constant",
+                        "Reads at R = 1, and a Vert.x server that returns a constant",
                         List.of(
                                 coterie.with(strict(COTERIE, Mix.C, 1)),
                                 load("bare", bare, BUCKET)
@@ -95,7 +95,7 @@ final class Comparison {
         Section merging =
                 compared(
                         "merging",
-                        "Each read followed by a write that merges what it found",
+                        "Each read followed by a write that merges its siblings",
                         under(Mix.M, List.of(siblings, coterie)));
         return List.of(single, merging, tail, disk());
     }
@@ -174,7 +174,7 @@ final class Comparison {
                         row.millis(Tally::latencies, 99) / row.millis(Tally::latencies, 50));
         return new Section(
                 "tail",
-                "Half reads, half writes, at 60 % of the peak",
+                "50% reads at 60% of peak throughput",
                 List.of(ratio),
                 List.of(row, peak),
                 Optional.empty());
@@ -215,7 +215,7 @@ final class Comparison {
         }
         return new Section(
                 "disk",
-                "What Coterie's writes bring to the disk, three copies counted",
+                "Bytes that Coterie writes to disk for three replicas",
                 ratios,
                 rows,
                 Optional.empty());

@@ -11,21 +11,24 @@ final class GroundOptions {
     @Option(names = "--short", description = "Fewer keys, shorter runs, fewer rates.")
     private boolean isShort;
 
-    @Option(names = "--tiny", hidden = true, description = "Only to see that it works.")
+    @Option(
+            names = "--tiny",
+            hidden = true,
+            description = "Run briefly, only to check that the benchmark works.")
     private boolean isTiny;
 
     @Option(
             names = "--runs",
             paramLabel = "COUNT",
-            description = "Of each case; medians are shown. Default: 3.")
+            description = "Runs of each case; medians are reported. Default: 3.")
     private @Nullable Integer runs;
 
     @Option(
             names = "--distribution",
             defaultValue = "zipfian",
             description =
-                    "How often which key, but for the numbers of keys and the overloads: ${COMPLETION-CANDIDATES}."
-                            + " Default: ${DEFAULT-VALUE}.")
+                    "The key distribution, except for the key count and overload benchmarks:"
+                            + " ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
     private KeyDistribution.Name distribution = KeyDistribution.Name.zipfian;
 
     @Option(
@@ -40,7 +43,7 @@ final class GroundOptions {
             split = ",",
             paramLabel = "WORD",
             defaultValue = "./coterie",
-            description = "The command that runs Coterie, its words separated by commas.")
+            description = "The command that runs Coterie, with commas between its words.")
     private List<String> launcher = List.of();
 
     Scale scale() {

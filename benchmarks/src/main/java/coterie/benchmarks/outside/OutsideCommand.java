@@ -24,12 +24,12 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = {
-            "Measures clusters of three 'serve' processes from outside, which it starts and ends itself:"
-                    + " sizes of values, numbers of keys, also with a page cache smaller than the store,"
-                    + " latency against rate, an overload, a dead node.",
-            "Percentiles are of the requests that succeeded, and count from when a request was due. 'server"
-                    + " µs' is the processor time of all nodes together for each of them, 'client µs' that of"
-                    + " the generator, which shares the machine."
+            "Measures three 'serve' processes over HTTP: value sizes, key counts (also with a page"
+                    + " cache smaller than the data), latency against rate, overload, and a dead node."
+                    + " It starts and stops the nodes itself.",
+            "Percentiles are those of successful requests, and count from when a request was due."
+                    + " 'server µs' is the CPU time of all nodes per request, and 'client µs' that of"
+                    + " the load generator, which shares the machine."
         },
         footer = "coterie bench outside --short")
 public final class OutsideCommand implements Callable<Integer> {
@@ -57,7 +57,8 @@ public final class OutsideCommand implements Callable<Integer> {
             split = ",",
             paramLabel = "FEW,MANY",
             description =
-                    "Numbers of keys that are compared. Default: 100000,5000000, or 50000,300000 with --short.")
+                    "The two key counts to compare. Default: 100000,5000000, or 50000,300000 with"
+                            + " --short.")
     private List<Integer> keys = List.of();
 
     @Mixin private final GroundOptions options = new GroundOptions();

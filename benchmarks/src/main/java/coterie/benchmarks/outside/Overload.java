@@ -154,7 +154,7 @@ final class Overload {
                 peak.told(),
                 String.format(
                         Locale.ROOT,
-                        "%,d clients of %d s patience; goodput: what was answered well within it of what was due",
+                        "%,d clients with a timeout of %d s; goodput: requests that succeeded in time",
                         CLIENTS,
                         PATIENCE.toSeconds()),
                 String.format(

@@ -36,8 +36,8 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = {
-            "Compares Coterie with etcd, Redis and Cassandra, as far as they are installed.",
-            "It starts three nodes of each on loopback, warms them up, and asks them in turns."
+            "Compares Coterie with etcd, Redis and Cassandra, if they are installed.",
+            "It starts three nodes of each on loopback, warms them up, and measures them in interleaved runs."
         },
         footer = "coterie bench peers --short")
 public final class PeersCommand implements Callable<Integer> {
@@ -53,13 +53,14 @@ public final class PeersCommand implements Callable<Integer> {
     @Option(
             names = "--cassandra",
             paramLabel = "DIR",
-            description = "Its jars. Default: ${DEFAULT-VALUE}.")
+            description = "The directory with Cassandra's jars. Default: ${DEFAULT-VALUE}.")
     private Path cassandra = Path.of("benchmarks/target/cassandra");
 
     @Option(
             names = "--cassandra-java",
             paramLabel = "PROGRAM",
-            description = "Of a JDK 11 or 17. Default: ${DEFAULT-VALUE}.")
+            description =
+                    "The java program of a JDK 11 or 17, for Cassandra. Default: ${DEFAULT-VALUE}.")
     private String java = "java";
 
     @Mixin private final GroundOptions options = new GroundOptions();
@@ -92,7 +93,7 @@ public final class PeersCommand implements Callable<Integer> {
                                                     + "%,d %s keys of 1 KiB",
                                             ground.scale().keys(Ground.VALUE_BYTES),
                                             ground.distribution()),
-                                    "Coterie: defaults, R = W = 2, `strict`, the last write wins, at any node"));
+                                    "Coterie: defaults, R = W = 2, `strict`, last-write-wins, at any node"));
             Map<String, Subject> peers = new LinkedHashMap<>();
             for (Peer peer : peers()) {
                 String lack = peer.lack();

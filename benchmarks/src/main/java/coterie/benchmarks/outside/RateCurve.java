@@ -84,7 +84,7 @@ final class RateCurve {
                             points));
         }
         return new LineChart(
-                "Latency against rate: half reads, half writes, R=2, W=2, 1 KiB",
+                "Latency against rate: 50% reads, R=2, W=2, 1 KiB",
                 Axis.linear("requests a second"),
                 Axis.logarithmic("latency from when the request was due, ms"),
                 series,

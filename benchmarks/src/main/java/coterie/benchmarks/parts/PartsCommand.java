@@ -32,11 +32,11 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = {
-            "Measures what a node is made of, part by part, with JMH, each in a process of its own: hash,"
-                    + " preference list, siblings, codec, Merkle trees, a decision of the log; a shard's writes"
-                    + " and reads, a round trip between nodes and one over HTTP.",
-            "Figures are for one of as many as are under way together; bytes are what was allocated on the heap"
-                    + " meanwhile, by all threads."
+            "Runs JMH benchmarks of a node's components, each in its own process: hash, preference"
+                    + " list, siblings, codec, Merkle trees, a log decision, a shard's writes and"
+                    + " reads, and round trips between nodes and over HTTP.",
+            "Figures are per operation, also when operations run concurrently. Bytes are heap"
+                    + " allocations by all threads."
         },
         footer = "coterie bench parts --short --only KeyHash")
 public final class PartsCommand implements Callable<Integer> {
@@ -46,27 +46,25 @@ public final class PartsCommand implements Callable<Integer> {
 
     @Option(
             names = "--short",
-            description =
-                    "300 ms for each figure and as much to warm up, instead of a second and two.")
+            description = "Measure and warm up for 300 ms each, instead of 1 s and 2 s.")
     private boolean isShort;
 
     @Option(
             names = "--only",
             paramLabel = "REGEX",
-            description = "Of the benchmarks' names, as KeyHash.")
+            description = "Run only benchmarks whose names match, such as KeyHash.")
     private @Nullable String only;
 
     @Option(
             names = "--runs",
             paramLabel = "COUNT",
             defaultValue = "3",
-            description = "Of all, one after the other. Default: ${DEFAULT-VALUE}.")
+            description = "Runs of the whole set. Default: ${DEFAULT-VALUE}.")
     private int runs;
 
     @Option(
             names = "--in-process",
-            description =
-                    "Start no further processes: quicker, and the benchmarks disturb each other.")
+            description = "Do not fork. This is faster, but the benchmarks disturb each other.")
     private boolean inProcess;
 
     @Mixin private final TableOptions tables = new TableOptions();

@@ -23,8 +23,8 @@ public final class Redis extends Peer {
     @Override
     public String terms() throws IOException {
         return versionOf(PROGRAM)
-                + ", `appendfsync always`, `SET` with `WAIT 1`. It promises less: "
-                + "a read asks the primary alone, and `WAIT` does not say that the replica has synced";
+                + ", `appendfsync always`, `SET` with `WAIT 1`. Its guarantees are weaker: a read"
+                + " asks only the primary, and `WAIT` does not confirm that the replica has synced";
     }
 
     @Override

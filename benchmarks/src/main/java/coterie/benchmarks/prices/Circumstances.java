@@ -45,7 +45,7 @@ public final class Circumstances {
                         System.getProperty("os.name"),
                         System.getProperty("os.version"),
                         ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage()),
-                "temporary folder on: " + fileSystem(),
+                "temporary directory on: " + fileSystem(),
                 String.format(
                         Locale.ROOT,
                         "JVM: %s %s, collector %s, heap up to %d MiB",

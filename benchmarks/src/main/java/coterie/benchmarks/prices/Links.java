@@ -70,7 +70,7 @@ enum Links {
                         new IllegalArgumentException(
                                 "'"
                                         + label
-                                        + "' is none of "
+                                        + "' is not one of "
                                         + Arrays.stream(values())
                                                 .map(Links::label)
                                                 .map(name -> name.toLowerCase(Locale.ROOT))

@@ -25,13 +25,15 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = {
-            "Measures what each N, R and W costs: throughput of many clients, then latencies of few, of reads"
-                    + " and writes of 1 KiB, on clusters in this process over real sockets and disks.",
-            "Without --nodes, --links, --faults, --durability and --quorums it measures a selection that says"
-                    + " most; with any of them all combinations of those given.",
-            "Clients turn to every node but a slow or dead one. A read's price depends on N and R alone, a"
-                    + " write's on N and W, so each is measured once. Figures are medians of the runs; latencies"
-                    + " include those of requests that failed."
+            "Measures the cost of each N, R and W for reads and writes of 1 KiB: throughput with"
+                    + " many clients, then latency with few. The clusters run in this process, with"
+                    + " real sockets and disks.",
+            "Without --nodes, --links, --faults, --durability and --quorums it measures a"
+                    + " representative selection. With any of them it measures all combinations of the"
+                    + " given values.",
+            "Clients use every node except a slow or dead one. The cost of a read depends only on N"
+                    + " and R, and that of a write on N and W, so each pair is measured once. Figures"
+                    + " are medians of the runs, and latencies include failed requests."
         },
         footer = "coterie bench prices --short")
 public final class PricesCommand implements Callable<Integer> {
@@ -43,34 +45,34 @@ public final class PricesCommand implements Callable<Integer> {
 
     @Spec private @Nullable CommandSpec spec;
 
-    @Option(names = "--short", description = "300 ms for each figure, and fewer links.")
+    @Option(names = "--short", description = "Measure fewer links, for 300 ms each.")
     private boolean isShort;
 
     @Option(
             names = "--seconds",
             paramLabel = "SECONDS",
-            description = "For each figure. Default: 2, or 0.3 with --short.")
+            description = "Seconds for each measurement. Default: 2, or 0.3 with --short.")
     private @Nullable Double seconds;
 
     @Option(
             names = "--runs",
             paramLabel = "COUNT",
             defaultValue = "3",
-            description = "Each with fresh clusters, interleaved. Default: ${DEFAULT-VALUE}.")
+            description = "Interleaved runs, each with new clusters. Default: ${DEFAULT-VALUE}.")
     private int runs;
 
     @Option(
             names = "--clients",
             paramLabel = "COUNT",
             defaultValue = "32",
-            description = "Of which throughput is measured. Default: ${DEFAULT-VALUE}.")
+            description = "Clients for measuring throughput. Default: ${DEFAULT-VALUE}.")
     private int clients;
 
     @Option(
             names = "--few-clients",
             paramLabel = "COUNT",
             defaultValue = "4",
-            description = "Of which latencies are measured. Default: ${DEFAULT-VALUE}.")
+            description = "Clients for measuring latency. Default: ${DEFAULT-VALUE}.")
     private int fewClients;
 
     @Option(
@@ -85,15 +87,15 @@ public final class PricesCommand implements Callable<Integer> {
             paramLabel = "NAME",
             split = ",",
             description =
-                    "Delays between nodes: none, lnkd-ssd, lnkd-disk, ymmr or wan (Bailis et al., 2012,"
-                            + " table 3). Default: none.")
+                    "Delays between nodes: none, lnkd-ssd, lnkd-disk, ymmr or wan (Bailis et al.,"
+                            + " 2012, table 3). Default: none.")
     private List<String> links = List.of();
 
     @Option(
             names = "--faults",
             paramLabel = "NAME",
             split = ",",
-            description = "Of one replica: quiet, slow (10 ms) or dead. Default: quiet.")
+            description = "The state of one replica: quiet, slow (10 ms) or dead. Default: quiet.")
     private List<String> faults = List.of();
 
     @Option(
@@ -207,6 +209,6 @@ public final class PricesCommand implements Callable<Integer> {
             }
         }
         throw new IllegalArgumentException(
-                "'%s' is none of %s".formatted(name, choices.toString().toLowerCase(Locale.ROOT)));
+                "'%s' is not one of %s".formatted(name, choices.toString().toLowerCase(Locale.ROOT)));
     }
 }

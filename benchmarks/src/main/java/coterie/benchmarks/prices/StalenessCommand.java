@@ -22,10 +22,11 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = {
-            "Measures how many reads are stale where W+R is not above N, and for how long after the write, over"
-                    + " links with delays; beside what the WARS model of Probabilistically Bounded Staleness"
-                    + " (Bailis et al., 2012) predicts from the times that messages took meanwhile.",
-            "Each trial writes a new key through one of three nodes and reads it through another one."
+            "Measures how many reads are stale when R + W is at most N, and for how long, over"
+                    + " links with delays. It compares them with the predictions of the WARS model of"
+                    + " Probabilistically Bounded Staleness (Bailis et al., 2012).",
+            "Each trial writes a new key through one of three nodes and reads it through another"
+                    + " one."
         },
         footer = "coterie bench staleness --short --links wan")
 public final class StalenessCommand implements Callable<Integer> {
@@ -38,21 +39,21 @@ public final class StalenessCommand implements Callable<Integer> {
 
     @Option(
             names = "--short",
-            description =
-                    "500 trials for each time instead of 3000, and every other time left out.")
+            description = "Run 500 trials instead of 3000, for every second delay.")
     private boolean isShort;
 
     @Option(
             names = "--trials",
             paramLabel = "COUNT",
-            description = "For each choice and each time between acknowledgement and read.")
+            description =
+                    "Trials for each setting and each delay between acknowledgement and read.")
     private @Nullable Integer trials;
 
     @Option(
             names = "--rate",
             paramLabel = "COUNT",
             defaultValue = "1000",
-            description = "Trials a second. Default: ${DEFAULT-VALUE}.")
+            description = "Trials per second. Default: ${DEFAULT-VALUE}.")
     private int rate;
 
     @Option(

@@ -20,7 +20,7 @@ public final class TableOptions {
     @Option(
             names = "--output",
             paramLabel = "DIR",
-            description = "Also write the result there, as Markdown and as CSV.")
+            description = "Also write the results to this directory, as Markdown and CSV.")
     private @Nullable Path output;
 
     /** Made by the command line. */

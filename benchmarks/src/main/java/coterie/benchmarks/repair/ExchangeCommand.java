@@ -22,8 +22,8 @@ import picocli.CommandLine.Spec;
                     + " in memory and in virtual time, over all of "
                     + TwoReplicas.PARTITIONS
                     + " partitions.",
-            "The same options always count the same. A million keys of 100 bytes need 3 GiB of heap:"
-                    + " COTERIE_JAVA_OPTS=-Xmx3g."
+            "The same options always give the same counts. A million keys of 100 bytes need 3 GiB"
+                    + " of heap: COTERIE_JAVA_OPTS=-Xmx3g."
         },
         footer = "coterie bench exchange --keys 100000 --differing 10")
 public final class ExchangeCommand implements Callable<Integer> {
@@ -35,7 +35,7 @@ public final class ExchangeCommand implements Callable<Integer> {
             split = ",",
             paramLabel = "COUNT",
             defaultValue = "100000,1000000",
-            description = "How many each replica holds. Default: ${DEFAULT-VALUE}.")
+            description = "The number of keys in each replica. Default: ${DEFAULT-VALUE}.")
     private List<Integer> keys = List.of();
 
     @Option(
@@ -43,7 +43,7 @@ public final class ExchangeCommand implements Callable<Integer> {
             split = ",",
             paramLabel = "COUNT",
             defaultValue = "0,10,1000",
-            description = "How many of them differ. Default: ${DEFAULT-VALUE}.")
+            description = "The number of keys that differ. Default: ${DEFAULT-VALUE}.")
     private List<Integer> differing = List.of();
 
     @Option(

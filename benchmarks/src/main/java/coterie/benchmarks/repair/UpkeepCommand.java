@@ -31,10 +31,10 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = {
-            "Measures what the upkeep of Merkle trees adds to the processor time of a write, in a shard of"
-                    + " a temporary folder: the shard's threads, then the upkeep of the same changes alone, by"
-                    + " turns.",
-            "The first half of the turns is not counted."
+            "Measures the CPU time that maintaining Merkle trees adds to a write. It alternates"
+                    + " between a whole shard in a temporary directory and only the tree updates of the"
+                    + " same writes.",
+            "The first half of the runs is warm-up."
         },
         footer = "coterie bench upkeep --keys 5000")
 public final class UpkeepCommand implements Callable<Integer> {
@@ -61,14 +61,14 @@ public final class UpkeepCommand implements Callable<Integer> {
             names = "--writes",
             paramLabel = "COUNT",
             defaultValue = "5000",
-            description = "Of each turn. Default: ${DEFAULT-VALUE}.")
+            description = "Writes in each run. Default: ${DEFAULT-VALUE}.")
     private int writes;
 
     @Option(
             names = "--turns",
             paramLabel = "COUNT",
             defaultValue = "20",
-            description = "How many turns there are. Default: ${DEFAULT-VALUE}.")
+            description = "The number of runs. Default: ${DEFAULT-VALUE}.")
     private int turns;
 
     /** Made by the command line. */

@@ -73,7 +73,7 @@ record Chapter(
                         "--mix=A --owner-only --compare r=2,w=2 r=1,w=1 r=1,w=3 r=3,w=1"),
                 load(
                         "load-writes",
-                        "Writes alone",
+                        "Only writes",
                         "What waiting for more replicas costs a write, every one of them synced.",
                         isShort,
                         "--mix=W --bucket=w --distribution=uniform --owner-only"

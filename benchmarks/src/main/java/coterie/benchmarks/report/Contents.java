@@ -45,13 +45,13 @@ final class Contents {
         out.println("# What was measured");
         out.println();
         out.println(
-                "Written by `./coterie bench report`. %s says what is measured and how; each part's page has all of"
+                "Written by `./coterie bench report`. %s describes the method. The page of each part has all of"
                                 .formatted(
                                         isExplained
-                                                ? "[Measuring Coterie](../benchmarks.md)"
+                                                ? "[Benchmarks](../benchmarks.md)"
                                                 : "docs/benchmarks.md")
                         + " its figures,");
-        out.println("with their spreads, and its command measures it anew.");
+        out.println("with their spreads. Its command repeats the measurement.");
         out.println();
         out.println("- machine: " + distinct(findings, Finding::machine));
         out.println("- commit: " + distinct(findings, Finding::commit));

@@ -21,11 +21,11 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = {
-            "Measures everything, benchmark after benchmark, each in a process of its own, and writes tables,"
-                    + " figures and charts, and a README.md that leads to them.",
-            "It goes on where it was interrupted: what was measured at the present commit by the same command"
-                    + " is not measured again.",
-            "A part that fails does not keep the others from being measured."
+            "Runs the benchmarks one after another, each in its own process, and writes tables,"
+                    + " charts and a README.md that links to them.",
+            "After an interruption it resumes: results of the same command at the current commit"
+                    + " are kept.",
+            "If one part fails, the others still run."
         },
         footer = "coterie bench report --short --output measured")
 public final class ReportCommand implements Callable<Integer> {
@@ -35,29 +35,30 @@ public final class ReportCommand implements Callable<Integer> {
             names = "--output",
             paramLabel = "DIR",
             defaultValue = "docs/benchmarks",
-            description = "Where to. Default: ${DEFAULT-VALUE}.")
+            description = "The output directory. Default: ${DEFAULT-VALUE}.")
     private Path output = Path.of("docs/benchmarks");
 
-    @Option(names = "--short", description = "Measure less of each part: half an hour, and rough.")
+    @Option(
+            names = "--short",
+            description = "Measure less of each part, for rough results in half an hour.")
     private boolean isShort;
 
     @Option(
             names = "--only",
             paramLabel = "NAME",
             split = ",",
-            description = "These parts alone; the page leads to all that are there.")
+            description = "Measure only these parts; the index still links to all results.")
     private List<String> only = List.of();
 
-    @Option(names = "--again", description = "Measure what has been measured, too.")
+    @Option(names = "--again", description = "Repeat parts that have already been measured.")
     private boolean isAgain;
 
     @Option(
             names = "--dirty",
-            description =
-                    "Measure although sources differ from their commit; the tables then say so.")
+            description = "Measure even with uncommitted changes; the tables then say so.")
     private boolean isDirtyAllowed;
 
-    @Option(names = "--plan", description = "Say what would be measured, and measure nothing.")
+    @Option(names = "--plan", description = "Print the plan without measuring.")
     private boolean isPlan;
 
     @Option(
@@ -65,7 +66,7 @@ public final class ReportCommand implements Callable<Integer> {
             split = ",",
             paramLabel = "WORD",
             defaultValue = "./coterie",
-            description = "The command that runs Coterie, its words separated by commas.")
+            description = "The command that runs Coterie, with commas between its words.")
     private List<String> launcher = List.of();
 
     /** Made by the command line. */
@@ -81,7 +82,7 @@ public final class ReportCommand implements Callable<Integer> {
         if (commit.endsWith("-dirty") && !isDirtyAllowed && !isPlan) {
             throw new ParameterException(
                     command.commandLine(),
-                    "sources differ from commit %s, so nobody could measure the same again: commit them, or say"
+                    "sources differ from commit %s, so the results could not be reproduced; commit them, or use"
                                     .formatted(commit.replace("-dirty", ""))
                             + " --dirty");
         }
@@ -106,7 +107,7 @@ public final class ReportCommand implements Callable<Integer> {
         if (!unknown.isEmpty()) {
             throw new ParameterException(
                     command.commandLine(),
-                    "--only '%s' is none of %s"
+                    "--only '%s' is not one of %s"
                             .formatted(
                                     unknown.getFirst(), all.stream().map(Chapter::name).toList()));
         }

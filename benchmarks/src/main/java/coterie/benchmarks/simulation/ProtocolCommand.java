@@ -32,7 +32,7 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         description = {
             ToolCommands.PROTOCOL_SUMMARY,
-            "Heartbeats, and what a node says to itself, are left out."
+            "Heartbeats and a node's messages to itself are omitted."
         },
         footer = "coterie protocol raft --scenario failed-leader")
 public final class ProtocolCommand implements Subcommand {
@@ -44,24 +44,23 @@ public final class ProtocolCommand implements Subcommand {
     @Option(
             names = "--scenario",
             paramLabel = "NAME",
-            description = "What happens. Default: the first in the list.")
+            description = "The scenario. Default: the first in the list.")
     private @Nullable String scenario;
 
     @Option(
             names = "--seed",
             paramLabel = "NUMBER",
             description =
-                    "Of time-outs, peers and losses, where there are any. "
-                            + "Default: one that shows what the scenario is about.")
+                    "The seed for timeouts, peers and message loss. Default: one that illustrates the scenario.")
     private @Nullable Long seed;
 
     @Option(
             names = "--output",
             paramLabel = "FILE",
-            description = "Also write it there, as FILE.svg or FILE.json; may be repeated.")
+            description = "Also write the chart to FILE.svg or FILE.json; may be repeated.")
     private List<Path> outputs = List.of();
 
-    @Option(names = "--list", description = "Name all protocols and their scenarios.")
+    @Option(names = "--list", description = "List all protocols and their scenarios.")
     private boolean lists;
 
     /** Made by the command line. */

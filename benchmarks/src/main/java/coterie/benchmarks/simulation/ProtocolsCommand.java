@@ -25,8 +25,8 @@ import picocli.CommandLine.Spec;
         name = "protocols",
         mixinStandardHelpOptions = true,
         description = {
-            "Compares Paxos, Raft and ZAB, and the ways of gossip, under the same load on the same network.",
-            "It counts in virtual time, so every machine prints the same tables."
+            "Compares Paxos, Raft, ZAB and the gossip variants under the same load on the same network.",
+            "It runs in virtual time, so every machine prints the same tables."
         },
         footer = "coterie bench protocols")
 public final class ProtocolsCommand implements Callable<Integer> {
@@ -43,7 +43,7 @@ public final class ProtocolsCommand implements Callable<Integer> {
             names = "--into",
             paramLabel = "FILE",
             description =
-                    "Also replace the tables of that page, which has the marks of docs/protocols.md.")
+                    "Also replace the tables in this page, which must have the markers of docs/protocols.md.")
     private @Nullable Path page;
 
     /** Made by the command line. */
@@ -89,7 +89,7 @@ public final class ProtocolsCommand implements Callable<Integer> {
                                 One decision of %d bytes, proposed at the leader; a message takes \
                                 %d ms and a sync %d ms. Messages,
                                 bytes and syncs are those of all nodes, heartbeats included. \
-                                The last column is of %d deaths.
+                                The last column is from %d leader failures.
 
                                 | log | voters | messages | bytes | syncs | \
                                 round trips, syncs in a row | ms | ms each, %d at once \
@@ -147,9 +147,9 @@ public final class ProtocolsCommand implements Callable<Integer> {
                         String.format(
                                 Locale.ROOT,
                                 """
-                                Rounds, and messages for each node, until all know or the rumour has died; \
-                                in brackets those that
-                                never hear. Means of %d runs.
+                                Rounds and messages per node until the update stops spreading, \
+                                with the share of nodes that
+                                missed it in brackets. Means of %d runs.
 
                                 | gossip | loss | 10 nodes | 100 nodes | 1,000 nodes |
                                 | --- | --- | --- | --- | --- |

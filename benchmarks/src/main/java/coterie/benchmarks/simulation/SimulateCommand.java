@@ -29,8 +29,8 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         description = {
             ToolCommands.SIMULATE_SUMMARY,
-            "The same seed and options always make the same run.",
-            "A rule that is broken is printed with its seed, and the exit status is 1."
+            "The same seed and options always produce the same run.",
+            "A violated rule is printed with its seed, and the exit status is 1."
         },
         footer = "coterie simulate --seeds 1..100")
 public final class SimulateCommand implements Subcommand {
@@ -44,72 +44,68 @@ public final class SimulateCommand implements Subcommand {
             names = "--seeds",
             paramLabel = "A..B",
             converter = SeedsConverter.class,
-            description =
-                    "The seeds to run, both ends among them; or one seed. Needed without --protocol.")
+            description = "An inclusive range of seeds, or one seed. Required without --protocol.")
     private @Nullable Seeds seeds;
 
     @Option(
             names = "--shards",
             paramLabel = "COUNT",
-            description =
-                    "Storage shards of each node. Default: 1, 2 or 4, as the seed decides for"
-                            + " each.")
+            description = "Storage shards of each node. Default: 1, 2 or 4, chosen by the seed.")
     private int shards;
 
     @Option(
             names = "--nodes",
             paramLabel = "COUNT",
-            description = "Nodes of the cluster. Default: 3 to 6, as the seed decides.")
+            description = "The number of nodes. Default: 3 to 6, chosen by the seed.")
     private int nodes;
 
     @Option(
             names = "--changes",
             paramLabel = "COUNT",
             description =
-                    "Changes of the ring, one after the other, in which case the seed decides of"
-                            + " nodes and shards. Default: none.")
+                    "The number of consecutive ring changes; the seed then chooses nodes and"
+                            + " shards. Default: none.")
     private int changes;
 
     @Option(
             names = "--log",
             paramLabel = "NAME",
             description =
-                    "By which protocol the nodes agree on those changes: ${COMPLETION-CANDIDATES}."
-                            + " Default: paxos.")
+                    "The consensus protocol for those changes: ${COMPLETION-CANDIDATES}. Default:"
+                            + " paxos.")
     private LogProtocol log = LogProtocol.PAXOS;
 
     @Option(
             names = "--fault",
             defaultValue = "NONE",
             description =
-                    "Build this mistake into every node, to see it found: ${COMPLETION-CANDIDATES}."
+                    "Plant this fault in every node, to see it detected: ${COMPLETION-CANDIDATES}."
                             + " Default: ${DEFAULT-VALUE}.")
     private Fault fault = Fault.NONE;
 
-    @Option(
-            names = "--trace",
-            description = "Print everything that happens, with its time in seconds.")
+    @Option(names = "--trace", description = "Print every event with its time in seconds.")
     private boolean trace;
 
     @Option(
             names = "--every",
             paramLabel = "COUNT",
             defaultValue = "100",
-            description = "Print a line after so many seeds. Default: ${DEFAULT-VALUE}.")
+            description = "Print a progress line after this many seeds. Default: ${DEFAULT-VALUE}.")
     private int every = 100;
 
     @Option(
             names = "--protocol",
             paramLabel = "NAME",
             description =
-                    "Instead of seeds, print the transcript of one atomic commit: ${COMPLETION-CANDIDATES}.")
+                    "Instead of seeds, print the transcript of one atomic commit:"
+                            + " ${COMPLETION-CANDIDATES}.")
     private CommitPlay.@Nullable Protocol protocol;
 
     @Option(
             names = "--scenario",
             paramLabel = "NAME",
             description =
-                    "What happens there after the votes: ${COMPLETION-CANDIDATES}. Default: healthy.")
+                    "What happens after the votes: ${COMPLETION-CANDIDATES}. Default: healthy.")
     private CommitPlay.@Nullable Trouble trouble;
 
     /** Made by the command line. */

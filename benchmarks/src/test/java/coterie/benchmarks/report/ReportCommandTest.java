@@ -41,7 +41,7 @@ class ReportCommandTest {
     void aPartThatDoesNotExistIsRefused() {
         assertThat(report("--only=price")).isEqualTo(2);
 
-        assertThat(err.toString()).contains("--only 'price' is none of [prices, staleness,");
+        assertThat(err.toString()).contains("--only 'price' is not one of [prices, staleness,");
     }
 
     @ParameterizedTest
