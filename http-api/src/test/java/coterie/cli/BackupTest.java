@@ -100,7 +100,7 @@ class BackupTest {
                 load.goOn();
                 Path file = backUp(cluster, 2);
                 assertThat(cluster.run(0, "restore", file, "--data", folder.resolve("early")).err())
-                        .contains("n3 runs");
+                        .contains("n3 is running");
                 load.goOn();
                 lose(cluster);
                 assertThat(cluster.run(0, "restore", file, "--data", folder.resolve("lost")).err())
@@ -156,7 +156,7 @@ class BackupTest {
                     () ->
                             !cluster.run(0, "restore", before, "--data", folder.resolve("n3"))
                                     .err()
-                                    .contains("n3 runs"));
+                                    .contains("n3 is running"));
             assertThat(cluster.run(0, "restore", before, "--data", folder.resolve("n3")).err())
                     .contains("values would reappear");
             cluster.run(0, "restore", after, "--data", folder.resolve("n3")).printed();

@@ -209,7 +209,7 @@ class ConsoleTest extends ConsoleFixture {
                 .isEqualTo(2L);
 
         browser.press("To the end");
-        browser.sees("Step 34 of 34.*In the end");
+        browser.sees("Step 34 of 34.*Outcome");
         browser.control("Step").sendKeys(Keys.ARROW_LEFT);
         browser.sees("Step 33 of 34");
         browser.inspect("protocols");

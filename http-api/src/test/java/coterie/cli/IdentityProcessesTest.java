@@ -138,8 +138,8 @@ class IdentityProcessesTest {
         NodeUnderTest second = launch("copy", "n2", 2);
 
         assertThat(second.exitStatus()).isEqualTo(1);
-        assertThat(second.errors()).contains("node n2 runs already");
-        assertThat(one.errors()).contains("node n2 runs already");
+        assertThat(second.errors()).contains("node n2 is already running");
+        assertThat(one.errors()).contains("node n2 is already running");
         assertThat(put(1, "k", "v", Map.of("Coterie-W", "all")).status()).isEqualTo(204);
     }
 
@@ -284,7 +284,7 @@ class IdentityProcessesTest {
         NodeUnderTest again = launch("one", "n1", 0);
 
         assertThat(again.exitStatus()).isEqualTo(1);
-        assertThat(again.errors()).contains("from before [n2] joined");
+        assertThat(again.errors()).contains("predates the join of [n2]");
         Files.delete(agreement);
         awaitReady(launch("one", "n1", 0, "--join", "127.0.0.1:" + peers.get(1)));
         assertThat(isActive(0, "n2")).isTrue();

@@ -178,7 +178,7 @@ class JoinProcessesTest {
             NodeUnderTest again = requireNonNull(cluster.process(0));
             assertThat(again.exitStatus()).isEqualTo(1);
             assertThat(again.errors())
-                    .contains("its cluster is not new: n2 goes by its epoch 2", "--join");
+                    .contains("its cluster is not new: n2 is at epoch 2", "--join");
             assertThat(requireNonNull(cluster.process(1)).errors())
                     .contains(
                             "node n2 is not a member of the cluster as node n1 knows it at epoch 1");

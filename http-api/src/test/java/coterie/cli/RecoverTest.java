@@ -106,7 +106,7 @@ class RecoverTest {
         Ended shown = Ended.of("recover", "--data", data(1), "--with", file);
         assertThat(shown.status()).as(shown.err()).isZero();
         assertThat(shown.out())
-                .contains("majority of the voters n1 n2 n3 n4 n5 is missing", "given of n3 n4 n5")
+                .contains("majority of the voters n1 n2 n3 n4 n5 is missing", "given for n3 n4 n5")
                 .contains("with n1 as the initial voters", "--confirm " + clusterId);
         assertThat(Ended.of("recover", "--data", data(1), "--with", file, "--confirm", "x").err())
                 .contains("the cluster is " + clusterId, "nothing was changed");
@@ -143,14 +143,14 @@ class RecoverTest {
         Ended.of("recover", "--data", data(2), "--export", file);
 
         refused("is a majority", "--data", data(1), "--data", data(2), "--data", data(3));
-        refused("is of n2, and so is", "--data", data(2), "--with", file);
+        refused("belongs to n2, and so does", "--data", data(2), "--with", file);
         refused("there is no directory", "--data", data(9));
         refused(
                 "is not a data directory",
                 "--data",
                 Files.createDirectory(folder.resolve("e")) + "");
         refused("there is no file", "--data", data(1), "--with", file + ".not");
-        refused("is no file", "--data", data(1), "--with", data(2));
+        refused("is not a file", "--data", data(1), "--with", data(2));
         byte[] bytes = Files.readAllBytes(Path.of(file));
         bytes[bytes.length - 1] ^= 1;
         Files.write(Path.of(file), bytes);
