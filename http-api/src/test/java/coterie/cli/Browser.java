@@ -240,7 +240,7 @@ final class Browser implements AutoCloseable {
                                 Objects.requireNonNull(
                                         run("return document.documentElement.scrollHeight")),
                         560,
-                        900),
+                        1_250),
                 "light");
         audit(name);
         screen(WIDE, 800, "light");
