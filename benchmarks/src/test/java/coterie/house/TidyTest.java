@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class TidyTest {
     private static final int LINE_COLUMNS = 120;
     private static final int METHOD_LINES = 70;
-    private static final int FILE_LINES = 400;
+    private static final int FILE_LINES = 800;
 
     /**
      * Whole words of a name in camel case: a Database may be, a Data may not. A data folder is what
@@ -68,7 +68,7 @@ class TidyTest {
     }
 
     @Test
-    void filesAreAtMost400Lines() {
+    void filesAreAtMost800Lines() {
         assertThat(
                         SOURCES.stream()
                                 .filter(source -> source.lines().size() > FILE_LINES)

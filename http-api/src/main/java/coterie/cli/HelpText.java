@@ -48,7 +48,7 @@ final class HelpText {
                             "set",
                             "cancel",
                             "token"),
-                    new Group("Recover from permanent loss", "recover", "accept-loss"),
+                    new Group("Recover from permanent loss", "recover", "accept-loss", "trust"),
                     new Group("Measure and simulate", "bench", "simulate", "protocol"),
                     new Group("Get help", "help", "version"));
 

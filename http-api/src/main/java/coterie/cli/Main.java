@@ -134,6 +134,7 @@ public final class Main implements Runnable {
                         new SetCommand(),
                         new CancelCommand(),
                         new AcceptLossCommand(),
+                        new TrustCommand(),
                         new RecoverCommand(),
                         new ConfigCommand(),
                         new TokenCommand(),

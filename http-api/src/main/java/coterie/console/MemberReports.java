@@ -2,7 +2,9 @@ package coterie.console;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.github.benmanes.caffeine.cache.AsyncLoadingCache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Expiry;
@@ -50,7 +52,22 @@ public final class MemberReports {
     private final Map<String, AsyncLoadingCache<String, Written>> own = new ConcurrentHashMap<>();
 
     /** What can be asked about. Its name is part of the protocol between nodes. */
-    public record Topic<T>(String name, Class<T> type) {}
+    public record Topic<T>(String name, Class<T> type, Map<String, Object> addedFields) {
+
+        /** A topic whose reports have the same fields in every version. */
+        public Topic(String name, Class<T> type) {
+            this(name, type, Map.of());
+        }
+
+        /** Reads a report, and supplies the added fields that an older member omits. */
+        T read(String text) throws JsonProcessingException {
+            JsonNode report = JSON.readTree(text);
+            if (report instanceof ObjectNode fields) {
+                addedFields.forEach((field, value) -> fields.putIfAbsent(field, JSON.valueToTree(value)));
+            }
+            return JSON.treeToValue(report, type);
+        }
+    }
 
     /**
      * What one member said.
@@ -158,7 +175,7 @@ public final class MemberReports {
             return new Answer<>(
                     report.state(),
                     report.state() == ReplicaState.OK
-                            ? JSON.readValue(report.text(), topic.type())
+                            ? topic.read(report.text())
                             : null);
         } catch (JsonProcessingException _) {
             return new Answer<>(ReplicaState.FAILED, null);

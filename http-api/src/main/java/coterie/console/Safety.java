@@ -243,6 +243,12 @@ public record Safety(
         if (!report.ready()) {
             degraded.accept(" is starting or stopping. Wait for it.");
         }
+        if (!report.awaitedMembers().isEmpty()) {
+            degraded.accept(
+                    " runs on a copied data directory, and waits for "
+                            + String.join(", ", report.awaitedMembers())
+                            + " to confirm that it is current. Start those members, or see 'coterie trust --help'.");
+        }
         if (!report.stoppedPartitions().isEmpty()) {
             degraded.accept(" has a shard whose disk has failed. Check the disk, then restart it.");
         }

@@ -13,6 +13,7 @@ import java.util.Set;
  * @param stoppedPartitions those of shards whose disk has failed
  * @param unverified by member, the partitions in which it may lack what no hint will bring
  * @param comparedAtMillis by partition, since when it was seen to be equal on each other replica
+ * @param awaitedMembers those that must confirm that its copied data directory is current
  */
 public record SafetyReport(
         boolean ready,
@@ -23,10 +24,11 @@ public record SafetyReport(
         Map<String, Set<Integer>> unverified,
         Map<Integer, Long> comparedAtMillis,
         AntiEntropyStatus antiEntropy,
-        StrongStatus strong) {
+        StrongStatus strong,
+        List<String> awaitedMembers) {
 
     public static final MemberReports.Topic<SafetyReport> TOPIC =
-            new MemberReports.Topic<>("safety", SafetyReport.class);
+            new MemberReports.Topic<>("safety", SafetyReport.class, Map.of("awaitedMembers", List.of()));
 
     /** The writes that it keeps for another member. */
     public record Hints(String target, long hints, long bytes, long oldestAgeSeconds) {}

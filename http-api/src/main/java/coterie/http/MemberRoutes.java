@@ -187,6 +187,27 @@ final class MemberRoutes {
                 });
     }
 
+    /** Lets this node stop waiting for members to confirm its copied data directory. */
+    void trust(HttpExchange exchange, RequestTarget target) {
+        target.parameters(Set.of());
+        NodeId id = member(target.path(), target.path().lastIndexOf('/'));
+        if (!known(id).id().equals(cluster.self())) {
+            throw new RequestRefused(
+                    Problem.of(
+                            ProblemCode.CONFLICT,
+                            "this node is " + cluster.self() + "; send the request to " + id));
+        }
+        BodyReader.read(
+                exchange,
+                MAX_BODY_BYTES,
+                body -> {
+                    refuseBody(body, "trust");
+                    List<String> awaited = cluster.awaitedMembers().stream().map(NodeId::value).toList();
+                    cluster.trustDirectory();
+                    exchange.json(202, Map.of("awaited", awaited));
+                });
+    }
+
     private static NodeId member(String path, int end) {
         String name =
                 new String(

@@ -5,6 +5,7 @@ import coterie.console.LoadReport;
 import coterie.console.MemberReports;
 import coterie.console.SafetyReport;
 import coterie.console.StorageReport;
+import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.ShardMap;
 import coterie.storage.StorageStatistics;
@@ -96,6 +97,7 @@ record OwnReports(Vertx vertx, HttpApi.Parts parts, RequestMeter meter, RepairRo
                 repair.unverifiedByMember(),
                 compared,
                 parts.repair().antiEntropy(),
-                parts.strong().strongStatus());
+                parts.strong().strongStatus(),
+                parts.cluster().awaitedMembers().stream().map(NodeId::value).toList());
     }
 }

@@ -132,6 +132,7 @@ final class RouteTable {
         routes.at("/v1/cluster/members/{id}/leave", on(POST, ADMIN, whileOpen(members::leave)));
         routes.at("/v1/cluster/members/{id}/remove", on(POST, ADMIN, whileOpen(members::remove)));
         routes.at("/v1/cluster/members/{id}/replace", on(POST, ADMIN, whileOpen(members::replace)));
+        routes.at("/v1/cluster/members/{id}/trust", on(POST, ADMIN, members::trust));
         routes.at("/v1/cluster/cancel", on(POST, ADMIN, whileOpen(members::cancel)));
         routes.at("/v1/cluster/accept-loss", on(POST, ADMIN, whileOpen(members::acceptLoss)));
 

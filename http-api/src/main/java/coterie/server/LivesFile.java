@@ -21,9 +21,10 @@ final class LivesFile {
      * @param life a random name for the life that begins
      * @param mailbox of the first shard
      */
-    LivesFile(DurableFile file, long life, Mailbox mailbox) throws StartException {
+    LivesFile(Storage storage, long life, Mailbox mailbox) throws StartException {
+        DurableFile file = storage.lives();
         this.saved = new SavedState(file, "the record of member restarts", mailbox);
-        this.memory = new Memory(life, find(file), saved);
+        this.memory = new Memory(life, find(file), storage.fileIdentity(), saved);
     }
 
     /** Who remembers nothing is told by the others, which costs a comparison of the replicas. */

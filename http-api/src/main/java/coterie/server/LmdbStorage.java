@@ -109,6 +109,16 @@ final class LmdbStorage implements Storage {
     }
 
     @Override
+    public long fileIdentity() throws StartException {
+        try {
+            return folder.fileIdentity();
+        } catch (IOException e) {
+            throw new StartException(
+                    "data directory " + folder.path() + " cannot be used: " + FileProblem.reason(e), e);
+        }
+    }
+
+    @Override
     public DurableFile address() {
         return folder.address();
     }

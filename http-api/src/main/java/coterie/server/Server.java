@@ -109,7 +109,7 @@ public final class Server {
                         storage.collected(),
                         settings.tombstonesMinAge(),
                         transport.shards().getFirst());
-        this.lives = new LivesFile(storage.lives(), life, transport.shards().getFirst().mailbox());
+        this.lives = new LivesFile(storage, life, transport.shards().getFirst().mailbox());
         this.wires = host.wires();
         this.node = node(registry);
         this.disks = agreement.diskRegistry(settings.strongCopies());

@@ -19,6 +19,9 @@ interface Storage {
     /** The file for what this node remembers of its own lives and of other members'. */
     DurableFile lives();
 
+    /** See {@link coterie.storage.lmdb.DataFolder#fileIdentity}. */
+    long fileIdentity() throws StartException;
+
     /** The file for where this node was found at its last start. */
     DurableFile address();
 

@@ -2,6 +2,9 @@ package coterie.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.console.MemberReports.Answer;
 import coterie.console.Safety.Verdict;
 import coterie.replication.api.Failure.ReplicaState;
@@ -37,7 +40,8 @@ class SafetyTest {
                 unverified,
                 Map.of(),
                 AntiEntropyStatus.NONE,
-                strong);
+                strong,
+                List.of());
     }
 
     private void says(String member, SafetyReport report) {
@@ -155,5 +159,30 @@ class SafetyTest {
 
         says("n3", report(false, List.of(), Map.of(), new StrongStatus(0, 0, 2, 1)));
         assertIs(judged(3, 3), Verdict.AT_RISK, "strong keys in 1 partition");
+    }
+
+    @Test
+    void aCopiedDirectoryNamesTheMembersThatItWaitsFor() {
+        SafetyReport waiting =
+                new SafetyReport(true, false, Set.of(), 0, List.of(), Map.of(), Map.of(), AntiEntropyStatus.NONE, StrongStatus.NONE, List.of("n2"));
+        NodeId self = new NodeId("n1");
+
+        Safety safety =
+                Safety.of(
+                        Ring.founding(List.of(Member.of(self)), 4),
+                        new TreeSet<>(Set.of(1)),
+                        new TreeMap<>(Map.of(self, new MemberReports.Answer<>(ReplicaState.OK, waiting))));
+
+        assertThat(safety.reasons())
+                .anyMatch(reason -> reason.text().startsWith("n1 runs on a copied data directory, and waits for n2 "));
+    }
+
+    @Test
+    void aReportOfTheLastReleaseAwaitsNobody() throws JsonProcessingException {
+        SafetyReport report = report(false, List.of(), Map.of(), StrongStatus.NONE);
+        ObjectNode old = new ObjectMapper().valueToTree(report);
+        old.remove("awaitedMembers");
+
+        assertThat(SafetyReport.TOPIC.read(old.toString())).isEqualTo(report);
     }
 }

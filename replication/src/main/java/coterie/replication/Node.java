@@ -34,6 +34,7 @@ import coterie.replication.shard.PeerListener;
 import coterie.replication.shard.Rings;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.shard.ShardParts;
+import coterie.replication.shard.Witnesses;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -270,6 +271,7 @@ public final class Node
      */
     public void adopt(AgreedState agreed) {
         view = View.of(agreed);
+        roles.metadataChanged();
         adopt(agreed, 0);
     }
 
@@ -376,6 +378,21 @@ public final class Node
     @Override
     public boolean isVouchedFor() {
         return roles.isVouchedFor();
+    }
+
+    @Override
+    public @Nullable Witnesses witnesses() {
+        return roles.witnesses();
+    }
+
+    @Override
+    public List<NodeId> awaitedMembers() {
+        return roles.awaitedMembers();
+    }
+
+    @Override
+    public void trustDirectory() {
+        roles.trustDirectory();
     }
 
     @Override

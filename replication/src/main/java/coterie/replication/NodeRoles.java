@@ -13,6 +13,7 @@ import coterie.replication.message.Consensus;
 import coterie.replication.message.Gossip;
 import coterie.replication.message.LeaseGrant;
 import coterie.replication.message.NodeMessage;
+import coterie.replication.message.Position;
 import coterie.replication.message.Remember;
 import coterie.replication.message.Remembered;
 import coterie.replication.message.RingReport;
@@ -20,6 +21,7 @@ import coterie.replication.message.TransferStatus;
 import coterie.replication.rollback.Memory;
 import coterie.replication.rollback.RollbackGuard;
 import coterie.replication.shard.Environment;
+import coterie.replication.shard.Witnesses;
 import coterie.ring.NodeId;
 import java.util.List;
 import java.util.function.Consumer;
@@ -94,6 +96,7 @@ final class NodeRoles {
             case RingReport report -> tell(duties, role -> role.received(from, report));
             case LeaseGrant grant -> tell(duties, role -> role.received(from, grant));
             case Remember request -> tell(guard, role -> role.received(from, request));
+            case Position report -> tell(guard, role -> role.received(from, report));
             case Remembered answer -> tell(guard, role -> role.received(from, answer));
         }
     }
@@ -107,6 +110,11 @@ final class NodeRoles {
     void disconnected(NodeId peer) {
         first.post(() -> reachability.disconnected(peer));
         tell(guard, role -> role.disconnected(peer));
+    }
+
+    /** The node has adopted new cluster metadata. */
+    void metadataChanged() {
+        tell(guard, RollbackGuard::metadataChanged);
     }
 
     private void reachChanged() {
@@ -189,5 +197,17 @@ final class NodeRoles {
 
     boolean isVouchedFor() {
         return guard == null || guard.isVouchedFor();
+    }
+
+    @Nullable Witnesses witnesses() {
+        return guard;
+    }
+
+    List<NodeId> awaitedMembers() {
+        return guard == null ? List.of() : guard.awaited();
+    }
+
+    void trustDirectory() {
+        tell(guard, RollbackGuard::trust);
     }
 }

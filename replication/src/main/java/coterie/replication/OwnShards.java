@@ -6,7 +6,9 @@ import coterie.replication.message.TransferStatus;
 import coterie.replication.rollback.RollbackPort;
 import coterie.replication.shard.Event;
 import coterie.ring.Epoch;
+import coterie.ring.MemberState;
 import coterie.ring.NodeId;
+import coterie.storage.StorageEngine;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +24,6 @@ final class OwnShards implements RingPort, RollbackPort {
     private final OwnDisk disk;
     private final @Nullable Agreement agreement;
     private final boolean beganEmpty;
-    private long updatesSeen;
 
     OwnShards(Node node, List<Shard> shards, OwnDisk disk, @Nullable Agreement agreement) {
         this.disk = disk;
@@ -63,13 +64,25 @@ final class OwnShards implements RingPort, RollbackPort {
     }
 
     @Override
-    public boolean hasWritten() {
-        long before = updatesSeen;
-        updatesSeen =
-                shards.stream()
-                        .mapToLong(shard -> shard.context().engine().statistics().updates())
-                        .sum();
-        return updatesSeen > before;
+    public boolean isGivenUp(NodeId member) {
+        return node.agreed().membership().states().get(member) == MemberState.REMOVED;
+    }
+
+    @Override
+    public long position() {
+        long sum = 0;
+        for (Shard shard : shards) {
+            sum += shard.context().engine().position();
+        }
+        return sum;
+    }
+
+    @Override
+    public long recoveredPosition() {
+        List<StorageEngine> engines = shards.stream().map(shard -> shard.context().engine()).toList();
+        return engines.stream().anyMatch(StorageEngine::startedEmpty)
+                ? Long.MAX_VALUE
+                : engines.stream().mapToLong(StorageEngine::recoveredPosition).sum();
     }
 
     @Override

@@ -111,7 +111,7 @@ class NewAcceptorTest {
                 NodeSettings.DEFAULT,
                 List.of(new ShardParts(mailbox, world, engine, _ -> {})),
                 part,
-                new Memory(99, Lives.NONE, (_, durable) -> time.later(0, durable)));
+                new Memory(99, Lives.NONE, 1, (_, durable) -> time.later(0, durable)));
     }
 
     private static Member member(String name) {
@@ -130,7 +130,7 @@ class NewAcceptorTest {
         Node node = node();
         node.start();
         time.pass(100);
-        node.received(new NodeId("n2"), new Remembered(Epoch.FIRST, 5, 1));
+        node.received(new NodeId("n2"), new Remembered(Epoch.FIRST, 5, 1, 0, 0));
         time.pass(1_000);
         assertThat(told).isEmpty();
 

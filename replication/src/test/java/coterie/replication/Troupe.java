@@ -63,6 +63,7 @@ public final class Troupe {
     private final VirtualTime time = new VirtualTime();
     private final SortedMap<NodeId, SimulatedDisk> disks = new TreeMap<>();
     private final SortedMap<NodeId, byte[]> lives = new TreeMap<>();
+    private final SortedMap<NodeId, Long> identities = new TreeMap<>();
     private final SortedMap<NodeId, Actor> actors = new TreeMap<>();
     private final Set<NodeId> silent = new TreeSet<>();
     private final List<Event> events = new ArrayList<>();
@@ -115,7 +116,7 @@ public final class Troupe {
                             settings,
                             List.of(new ShardParts(mailbox, this, shard.engine(), events::add)),
                             null,
-                            new Memory(random.nextLong(), livesOf(self), this::save));
+                            new Memory(random.nextLong(), livesOf(self), identities.getOrDefault(self, 1L), this::save));
         }
 
         private void save(byte[] state, Runnable durable) {
@@ -206,6 +207,11 @@ public final class Troupe {
     public void putBack(String name, Folder copy) {
         disks.put(id(name), copy.disk().copy());
         lives.put(id(name), copy.lives());
+    }
+
+    /** Gives a stopped node's files another identity, as copying them one by one does. */
+    public void copyFiles(String name) {
+        identities.put(id(name), identities.getOrDefault(id(name), 1L) + 1);
     }
 
     public void crash(String name) {

@@ -30,6 +30,15 @@ public interface StorageEngine {
     long incarnation();
 
     /**
+     * The number of the last durable commit. It grows across restarts and crashes, and falls only
+     * if the shard's files are lost or restored from a copy. From any thread.
+     */
+    long position();
+
+    /** The {@link #position} that was found on disk when the shard was opened. */
+    long recoveredPosition();
+
+    /**
      * Lets the shard go on under the incarnation with which it was shut down: nobody remembers a
      * later life of it. Otherwise it takes a new one before it coordinates its first write, since
      * the folder may have been put back from a copy, and would issue old dots again. After that

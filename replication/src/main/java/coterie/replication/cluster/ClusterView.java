@@ -6,6 +6,7 @@ import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
 import coterie.ring.Topology;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The cluster as one node sees it. Safe to call from any thread. */
@@ -50,4 +51,12 @@ public interface ClusterView {
     default long silentNanos(NodeId member) {
         return 0;
     }
+
+    /** The members that must confirm that this node's copied data directory is current. */
+    default List<NodeId> awaitedMembers() {
+        return List.of();
+    }
+
+    /** Stops waiting for the {@link #awaitedMembers}, on an operator's word. */
+    default void trustDirectory() {}
 }

@@ -86,7 +86,32 @@ final class VoterUpkeep {
         for (List<NodeId> next : List.of(staying, others, lost)) {
             addSpread(chosen, next, size);
         }
-        return chosen.size() == size && size > 0 ? voters(chosen) : null;
+        if (chosen.size() != size || size == 0) {
+            return null;
+        }
+        if (new TreeSet<>(chosen).equals(new TreeSet<>(present.nodes()))) {
+            moveSeatOutOfMajorityZone(chosen, others);
+        }
+        return voters(chosen);
+    }
+
+    /**
+     * The loss of a zone that holds a majority would stop the log. One seat moves at a time, and
+     * only to a zone that then has no more seats than the one that gives it up.
+     */
+    private void moveSeatOutOfMajorityZone(List<NodeId> chosen, List<NodeId> candidates) {
+        NodeId giver =
+                chosen.stream()
+                        .filter(voter -> 2 * ofItsZone(chosen, voter) > chosen.size())
+                        .min(Comparator.comparing(outlook::isReachable))
+                        .orElse(null);
+        NodeId taker =
+                candidates.stream()
+                        .min(Comparator.comparingLong(member -> ofItsZone(chosen, member)))
+                        .orElse(null);
+        if (giver != null && taker != null && ofItsZone(chosen, taker) + 1 < ofItsZone(chosen, giver)) {
+            chosen.set(chosen.indexOf(giver), taker);
+        }
     }
 
     /**

@@ -137,6 +137,7 @@ public final class MessageCodec {
             case RingReport.KIND -> RingReport.decode(epoch, in);
             case LeaseGrant.KIND -> LeaseGrant.decode(epoch, in);
             case Remember.KIND -> Remember.decode(epoch, in);
+            case Position.KIND -> Position.decode(epoch, in);
             case Remembered.KIND -> Remembered.decode(epoch, in);
             default -> null;
         };

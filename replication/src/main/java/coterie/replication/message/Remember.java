@@ -11,8 +11,10 @@ import coterie.storage.codec.Output;
  *
  * @param life the life's random name, or 0 where the node only asks
  * @param marks how far it has come
+ * @param position as in {@link Position}
+ * @param order as in {@link Position}, or 0 if unknown
  */
-public record Remember(Epoch epoch, long life, long marks) implements NodeMessage {
+public record Remember(Epoch epoch, long life, long marks, long position, long order) implements NodeMessage {
 
     static final int KIND = 0xA3;
 
@@ -25,9 +27,15 @@ public record Remember(Epoch epoch, long life, long marks) implements NodeMessag
     public void encode(Output out) {
         out.u64(life);
         out.u64(marks);
+        out.u64(position);
+        out.u64(order);
     }
 
     static Remember decode(Epoch epoch, Input in) throws MalformedException {
-        return new Remember(epoch, in.u64(), in.u64());
+        long life = in.u64();
+        long marks = in.u64();
+        return in.remaining() == 0
+                ? new Remember(epoch, life, marks, 0, 0)
+                : new Remember(epoch, life, marks, in.u64(), in.u64());
     }
 }

@@ -11,8 +11,13 @@ import coterie.storage.codec.Output;
  *
  * @param life the life's name, or 0 where nothing is remembered
  * @param marks how far it had come
+ * @param position as in {@link Position}
+ * @param order as in {@link Position}, or 0 if unknown
  */
-public record Remembered(Epoch epoch, long life, long marks) implements NodeMessage {
+public record Remembered(Epoch epoch, long life, long marks, long position, long order) implements NodeMessage {
+
+    /** The position in a response of version 0.2.0, which does not know {@link Position}. */
+    public static final long NO_POSITIONS = -1;
 
     static final int KIND = 0xA4;
 
@@ -25,9 +30,15 @@ public record Remembered(Epoch epoch, long life, long marks) implements NodeMess
     public void encode(Output out) {
         out.u64(life);
         out.u64(marks);
+        out.u64(position);
+        out.u64(order);
     }
 
     static Remembered decode(Epoch epoch, Input in) throws MalformedException {
-        return new Remembered(epoch, in.u64(), in.u64());
+        long life = in.u64();
+        long marks = in.u64();
+        return in.remaining() == 0
+                ? new Remembered(epoch, life, marks, NO_POSITIONS, 0)
+                : new Remembered(epoch, life, marks, in.u64(), in.u64());
     }
 }

@@ -21,6 +21,7 @@ import coterie.storage.SharedRecord;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.DivergedException;
 import coterie.storage.version.Siblings;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +45,7 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
     private final Consumer<ReadOutcome> listener;
     private final List<NodeId> order;
     private final Replies replies = new Replies();
+    private final List<NodeId> emptyFallbacks = new ArrayList<>(0);
     private Round round;
     private int wanted;
     private Stage stage = Stage.GATHERING;
@@ -188,6 +190,14 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
     private void losePatience() {
         if (stage == Stage.GATHERING) {
             round = round.late();
+            proceedWhileGathering();
+        }
+    }
+
+    /** The failure detector does not announce that an awaited primary has become unreachable. */
+    private void proceedWhileGathering() {
+        if (stage == Stage.GATHERING) {
+            after(Latencies.patienceNanos(request.timeoutNanos()), this::proceedWhileGathering);
             proceed();
         }
     }
@@ -230,6 +240,9 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
             shard().happened(Event.REPLICA_UNVERIFIED);
             shard().latencies().behind(from, shard().environment().nanos());
         }
+        if (!round.targetOf(from).isPrimary() && !held.isKnown() && held.record().siblings().context().isEmpty()) {
+            emptyFallbacks.add(from);
+        }
         note(from, held.verified() ? ReplicaState.OK : ReplicaState.UNVERIFIED);
         proceed();
     }
@@ -252,18 +265,49 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
                 wanted = round.quorum().n();
             }
             askOn();
+            for (NodeId primary : awaitedPrimaries()) {
+                if (stage == Stage.GATHERING && !round.wasAsked(primary)) {
+                    ask(Target.primary(primary));
+                }
+            }
         }
         switch (stage) {
             case GATHERING -> {
                 switch (progress()) {
                     case PENDING -> {}
                     case IMPOSSIBLE -> fail();
-                    case MET -> meet();
+                    case MET -> {
+                        if (awaitedPrimaries().isEmpty()) {
+                            meet();
+                        }
+                    }
                 }
             }
             case WRITING_BACK -> {}
             case ANSWERED -> finish();
         }
+    }
+
+    /**
+     * The reachable primaries that have yet to respond, if the quorum depends on a fallback that has
+     * no record. Such a fallback knows nothing of the writes that the primaries received.
+     */
+    private List<NodeId> awaitedPrimaries() {
+        if (emptyFallbacks.isEmpty()) {
+            return List.of();
+        }
+        Round informed = round;
+        for (NodeId fallback : emptyFallbacks) {
+            informed = informed.with(fallback, ReplicaState.FAILED);
+        }
+        if (informed.progress() == Progress.MET) {
+            return List.of();
+        }
+        List<Target> asked = round.awaited();
+        return order.stream()
+                .filter(primary -> !round.wasAsked(primary) || asked.contains(Target.primary(primary)))
+                .filter(shard()::isReachable)
+                .toList();
     }
 
     /** Whether enough have answered, and none of them knew all that the client has seen. */

@@ -7,31 +7,31 @@ import coterie.storage.codec.Output;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What a node's folder says of lives: those that it was there for itself, and the last ones of each
- * other member. Each has marks of its own, since what a later life has done says nothing of how
- * much the folder has of an earlier one.
+ * What a data directory records of lives: its own, and the last ones of each other member. Each
+ * life has its own progress, because a later life's writes do not replace those of an earlier one.
  *
- * @param own the folder's own lives, {@link #MOST_OWN} at most
- * @param others what is remembered of the other members, {@link #MOST_OTHERS} each, the last one at
- *     the end
+ * @param own the directory's own lives, {@link #MOST_OWN} at most
+ * @param others the other members' lives, {@link #MOST_OTHERS} each, the latest at the end
+ * @param since lives of a lower order ended before the directory last discarded its trust in its
+ *     own data, so it need not contain their writes
+ * @param identity of the directory's files when it was last known to be current, or 0 if unknown
  */
-public record Lives(List<Life> own, SortedMap<NodeId, List<Life>> others) {
+public record Lives(
+        List<Life> own, SortedMap<NodeId, List<Life>> others, long since, long identity) {
 
-    /**
-     * A member that was away for more lives than these takes the folder for older than it is, which
-     * costs a comparison of the replicas.
-     */
+    /** Older lives are no longer checked. */
     static final int MOST_OWN = 64;
 
     /** The last one, and the one before it, a message of which may come late. */
     static final int MOST_OTHERS = 2;
 
-    /** Of a folder that has none. */
-    public static final Lives NONE = new Lives(List.of(), Collections.emptySortedMap());
+    /** Of a directory that has none. */
+    public static final Lives NONE = new Lives(List.of(), Collections.emptySortedMap(), 0, 0);
 
     private static final int FORMAT = 2;
 
@@ -40,27 +40,27 @@ public record Lives(List<Life> own, SortedMap<NodeId, List<Life>> others) {
         others = Collections.unmodifiableSortedMap(new TreeMap<>(others));
     }
 
-    /** The folder is there for this much of a life. */
+    /** The directory contains this much of a life. */
     Lives with(Life life) {
-        return new Lives(with(own, life, MOST_OWN), others);
+        List<Life> more = with(own, life, MOST_OWN);
+        boolean dropsFirst = !own.isEmpty() && own.getFirst().name() != more.getFirst().name();
+        long checkedSince = dropsFirst ? Math.max(since, own.getFirst().order() + 1) : since;
+        return new Lives(more, others, checkedSince, identity);
     }
 
     /** With what the member says of itself. */
     Lives with(NodeId member, Life life) {
         TreeMap<NodeId, List<Life>> more = new TreeMap<>(others);
         more.put(member, with(more.getOrDefault(member, List.of()), life, MOST_OTHERS));
-        return new Lives(own, more);
+        return new Lives(own, more, since, identity);
     }
 
-    /**
-     * A life that is known keeps its place, so that a late word of it does not make it the last.
-     */
+    /** A known life keeps its place, so that a late message does not make it the latest. */
     private static List<Life> with(List<Life> lives, Life life, int most) {
         List<Life> all = new ArrayList<>(lives);
         for (int i = 0; i < all.size(); i++) {
-            Life known = all.get(i);
-            if (known.name() == life.name()) {
-                all.set(i, known.marks() < life.marks() ? life : known);
+            if (all.get(i).name() == life.name()) {
+                all.set(i, all.get(i).merged(life));
                 return List.copyOf(all);
             }
         }
@@ -68,32 +68,58 @@ public record Lives(List<Life> own, SortedMap<NodeId, List<Life>> others) {
         return List.copyOf(all.subList(Math.max(0, all.size() - most), all.size()));
     }
 
-    /** Without those who are no members any more. */
+    /** With the position that the storage reached in the last life. */
+    public Lives endedAt(long position) {
+        return new Lives(
+                own.stream().map(one -> one.position() == Life.OPEN ? one.at(position) : one).toList(),
+                others,
+                since,
+                identity);
+    }
+
+    /** The directory no longer claims to contain the writes of lives below this order. */
+    Lives since(long order) {
+        return new Lives(own, others, Math.max(since, order), identity);
+    }
+
+    /** The directory is known to be current with these files. */
+    Lives in(long fileIdentity) {
+        return new Lives(own, others, since, fileIdentity);
+    }
+
+    /** Without former members. */
     Lives among(List<NodeId> members) {
         TreeMap<NodeId, List<Life>> left = new TreeMap<>(others);
         left.keySet().retainAll(members);
-        return new Lives(own, left);
+        return new Lives(own, left, since, identity);
     }
 
     /** The last life of the member that is remembered. */
-    Life of(NodeId member) {
+    public Life of(NodeId member) {
         List<Life> lives = others.getOrDefault(member, List.of());
         return lives.isEmpty() ? Life.NONE : lives.getLast();
     }
 
-    /** Whether the folder has seen all that somebody remembers of it. */
-    boolean include(Life remembered) {
-        return remembered.equals(Life.NONE)
-                || own.stream()
-                        .anyMatch(life ->
-                                life.name() == remembered.name()
-                                        && life.marks() >= remembered.marks());
+    /** An order above that of every own life. */
+    long nextOrder() {
+        return own.stream().mapToLong(life -> life.order() + 1).reduce(Math.max(1, since), Math::max);
     }
 
     /**
-     * The bytes: u8 format, the own lives, varint count of other members, and for each its text and
-     * its lives. Lives are a varint count, and for each the u64 name and its varint marks.
+     * Whether what a member remembers is consistent with this directory. An unknown life is no
+     * evidence of a rollback if it is known to be older: the member may be out of date itself.
      */
+    public boolean include(Life remembered) {
+        return remembered.name() == Life.NONE.name()
+                || (remembered.order() > 0 && remembered.order() < since)
+                || own.stream()
+                        .anyMatch(life ->
+                                life.name() == remembered.name()
+                                        && life.marks() >= remembered.marks()
+                                        && life.position() >= remembered.position());
+    }
+
+    /** The layout is in {@code storage/FORMATS.md}. Version 0.2.0 ignores the second part. */
     public byte[] encode() {
         Output out = new Output();
         out.u8(FORMAT);
@@ -103,6 +129,10 @@ public record Lives(List<Life> own, SortedMap<NodeId, List<Life>> others) {
             out.text(member.value());
             put(out, lives);
         });
+        out.u64(since);
+        out.u64(identity);
+        putPositions(out, own);
+        others.values().forEach(lives -> putPositions(out, lives));
         return out.toBytes();
     }
 
@@ -114,6 +144,13 @@ public record Lives(List<Life> own, SortedMap<NodeId, List<Life>> others) {
         }
     }
 
+    private static void putPositions(Output out, List<Life> lives) {
+        for (Life life : lives) {
+            out.u64(life.position());
+            out.u64(life.order());
+        }
+    }
+
     /** What these bytes say. */
     public static Lives decode(byte[] bytes) throws MalformedException {
         Input in = new Input(bytes);
@@ -121,23 +158,40 @@ public record Lives(List<Life> own, SortedMap<NodeId, List<Life>> others) {
         if (format != FORMAT) {
             throw new MalformedException("lives of format " + format + ", not " + FORMAT);
         }
-        List<Life> own = lives(in);
+        List<Life> own = lives(in, Life.UNKNOWN);
         TreeMap<NodeId, List<Life>> others = new TreeMap<>();
         try {
             for (int left = in.count(Long.BYTES); left > 0; left--) {
-                others.put(new NodeId(in.text()), lives(in));
+                others.put(new NodeId(in.text()), lives(in, 0));
             }
         } catch (IllegalArgumentException e) {
             throw new MalformedException(String.valueOf(e.getMessage()));
         }
-        return new Lives(own, others);
+        if (in.remaining() == 0) {
+            return new Lives(own, others, 0, 0);
+        }
+        long since = in.u64();
+        long identity = in.u64();
+        own = withPositions(in, own);
+        for (Map.Entry<NodeId, List<Life>> member : others.entrySet()) {
+            member.setValue(withPositions(in, member.getValue()));
+        }
+        return new Lives(own, others, since, identity);
     }
 
-    private static List<Life> lives(Input in) throws MalformedException {
+    private static List<Life> lives(Input in, long position) throws MalformedException {
         List<Life> lives = new ArrayList<>();
         for (int left = in.count(Long.BYTES + 1); left > 0; left--) {
-            lives.add(new Life(in.u64(), in.varint()));
+            lives.add(new Life(in.u64(), in.varint(), position, 0));
         }
         return lives;
+    }
+
+    private static List<Life> withPositions(Input in, List<Life> lives) throws MalformedException {
+        List<Life> complete = new ArrayList<>();
+        for (Life life : lives) {
+            complete.add(new Life(life.name(), life.marks(), in.u64(), in.u64()));
+        }
+        return complete;
     }
 }

@@ -1,50 +1,59 @@
 package coterie.replication.rollback;
 
+import coterie.replication.message.Position;
 import coterie.replication.message.Remember;
 import coterie.replication.message.Remembered;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.StateStore;
+import coterie.replication.shard.Witnesses;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 
 /**
- * Finds out whether this node's folder is older than what the node has done, and remembers for the
- * others how far they were.
+ * Detects that this node's data directory was restored from a copy, and remembers the progress of
+ * the other members so that they can do the same.
  *
- * <p>A folder that is put back from a copy cannot tell. It would issue dots that it has issued
- * before, and answer reads as if it had heard of every write. So each life of a node has a random
- * name, and the other members write down the last one of which they were told. A node that starts
- * asks them: whoever names a life that the folder has not seen, or more marks than it has, was told
- * so by a later state of it. (Matetic et al., "ROTE", USENIX Security 2017, guard enclaves in the
- * same way.)
+ * <p>A restored directory would reuse dots and break its promises. So each life of a node has a
+ * random name, and the node reports that name and its storage position to other members before it
+ * acknowledges a write. A starting node asks all members. If one remembers more than the directory
+ * contains, the node counts as having lost its disk. (Matetic et al., "ROTE", USENIX Security 2017,
+ * protect enclaves in the same way.)
  *
- * <p>A member is told of the new life only once what it remembered has been dealt with, so that a
- * crash in between forgets nothing. And incarnations are kept only once every member has written
- * this life down: whatever copy is put back later, a single one of them will know better.
+ * <p>Any one member may be the only witness. A directory whose files were copied therefore waits for
+ * all of them. Any other directory waits only for a few seconds, so that a node can restart while
+ * another is dead.
+ *
+ * <p>A member learns of the new life only after its response has been acted on, so that a crash in
+ * between loses no evidence. Incarnations are kept only after every member has stored this life.
  */
-public final class RollbackGuard {
+public final class RollbackGuard implements Witnesses {
 
-    /** How long replies of this node count for nothing while a member has yet to answer. */
+    /** How long this node's replies do not count while a member has yet to respond. */
     static final long PATIENCE_NANOS = 5_000_000_000L;
 
-    /** The same where the only ones that have not answered are out of reach. */
+    /** The same if the only members that have not responded are disconnected. */
     static final long ABSENT_PATIENCE_NANOS = 1_000_000_000L;
 
-    /** How often a member is asked again that has not answered, at first. */
+    /** The first pause before a silent member is asked again. */
     static final long RETRY_NANOS = 500_000_000L;
 
-    /** The same later on: it may be of a version that never answers. */
+    /** The longest such pause: the member may run a version that never responds. */
     static final long LONGEST_RETRY_NANOS = 60_000_000_000L;
 
-    /** How much a folder that is rolled back within a life may lose unnoticed. */
+    /** How often a mark is made while the node writes. It also covers background writes. */
     static final long MARK_NANOS = 10_000_000_000L;
 
-    /** To how many members a mark is told; each is asked at the next start, so a few are enough. */
+    /** How long the positions of other members wait in memory before they are saved. */
+    static final long POSITION_SAVE_NANOS = 1_000_000_000L;
+
+    /** To how many members a mark is sent; all are asked at the next start, so a few suffice. */
     static final int TOLD_OF_MARKS = 3;
 
     private final Environment environment;
@@ -52,26 +61,34 @@ public final class RollbackGuard {
     private final StateStore store;
     private final Supplier<Epoch> epoch;
     private final long life;
+    private final long identity;
     private final Lives found;
     private final long startedNanos;
     private final Set<NodeId> gone = new TreeSet<>();
     private final Set<NodeId> heard = new TreeSet<>();
+    private final Set<NodeId> takingPositions = new TreeSet<>();
     private final Set<NodeId> informed = new TreeSet<>();
     private final Set<NodeId> toAnswer = new TreeSet<>();
+    private final Map<NodeId, Life> unsavedPositions = new TreeMap<>();
     private final List<Life> unseen = new ArrayList<>();
     private Lives lives;
     private long marks;
     private long savedMarks;
+    private long markedPosition;
     private boolean isSaving;
     private boolean isUnsaved;
     private boolean isBegun;
+    private boolean isCopy;
     private boolean isForgetting;
     private boolean hasForgotten;
+    private volatile long order;
+    private volatile List<NodeId> witnesses = List.of();
+    private volatile List<NodeId> awaited = List.of();
     private volatile boolean isSettled;
     private volatile boolean isVouchedFor;
 
     /**
-     * @param epoch of the ring that this node goes by
+     * @param epoch of the ring that this node uses; called from any thread
      */
     public RollbackGuard(
             Memory memory, Environment environment, RollbackPort port, Supplier<Epoch> epoch) {
@@ -79,47 +96,92 @@ public final class RollbackGuard {
         this.port = port;
         this.store = memory.store();
         this.epoch = epoch;
-        this.found = memory.found();
+        this.found = memory.found().endedAt(port.recoveredPosition());
         this.life = memory.life();
-        this.lives = found.with(new Life(life, 0));
+        this.identity = memory.identity();
+        this.isCopy = memory.isCopy();
+        // The clock orders a life on a new disk after lives that only an absent member remembers.
+        this.order = Math.max(found.nextOrder(), environment.wallMillis());
+        this.lives = isCopy ? found : found.in(identity);
+        this.markedPosition = port.position();
         this.startedNanos = environment.nanos();
     }
 
-    /** Begins to ask, and has the folder know of this life, before anybody else does. */
+    /** Begins to ask, and records this life in the directory before any member learns of it. */
     public void start() {
         save();
         askAgain(RETRY_NANOS);
         settle();
         environment.after(ABSENT_PATIENCE_NANOS, this::settle);
         environment.after(PATIENCE_NANOS, this::settle);
-        environment.after(MARK_NANOS, this::mark);
+        environment.after(MARK_NANOS, this::markWrites);
     }
 
     /**
-     * Whether the others have been asked, as far as they can be: until then this node may have
-     * forgotten something without knowing it. From any thread.
+     * Whether enough members have been asked. Until then this node may have lost data without
+     * knowing it. From any thread.
      */
     public boolean isSettled() {
         return isSettled;
     }
 
     /**
-     * Whether a member, if there is any, has said what it remembers, and that is dealt with. No
-     * waiting stands in for this. From any thread.
+     * Whether a member, if there is any, has responded, and its response has been acted on. No
+     * timeout replaces this. From any thread.
      */
     public boolean isVouchedFor() {
         return isVouchedFor;
+    }
+
+    /** The members for which a copied directory still waits. From any thread. */
+    public List<NodeId> awaited() {
+        return awaited;
+    }
+
+    /** An operator states that the copied directory is current, so it waits like any other. */
+    public void trust() {
+        if (isCopy) {
+            isCopy = false;
+            lives = lives.in(identity);
+            save();
+            settle();
+        }
+    }
+
+    @Override
+    public List<NodeId> witnesses() {
+        return witnesses;
+    }
+
+    @Override
+    public Position position() {
+        return new Position(epoch.get(), life, port.position(), order);
     }
 
     /** The member can be told something; perhaps again, since it may have lost its disk. */
     public void connected(NodeId member) {
         gone.remove(member);
         ask(member);
+        settle();
     }
 
-    /** Nothing reaches the member. */
+    /** The member may be about to be restored, and may have been this node's only witness. */
     public void disconnected(NodeId member) {
         gone.add(member);
+        if (unsavedPositions.containsKey(member)) {
+            save();
+        }
+        boolean wasWitness = witnesses.contains(member);
+        settle();
+        if (wasWitness && port.position() > markedPosition && !witnesses.isEmpty()) {
+            environment.send(witnesses.getFirst(), position());
+        }
+    }
+
+    /** The cluster metadata has changed: the members may be others, and this node may have voted. */
+    public void metadataChanged() {
+        mark();
+        settle();
     }
 
     private void askAgain(long pauseNanos) {
@@ -131,28 +193,30 @@ public final class RollbackGuard {
                 pauseNanos, () -> askAgain(Math.min(LONGEST_RETRY_NANOS, 2 * pauseNanos)));
     }
 
-    /** What it remembers; then, once that is dealt with, to remember this life. */
+    /** Asks what it remembers; then, once that has been acted on, to remember this life. */
     private void ask(NodeId member) {
         if (!heard.contains(member)) {
-            tell(member, Life.NONE);
+            environment.send(member, new Remember(epoch.get(), 0, 0, 0, 0));
         } else if (isBegun && !isForgetting) {
-            tell(member, new Life(life, savedMarks));
+            environment.send(
+                    member, new Remember(epoch.get(), life, savedMarks, port.position(), order));
         }
-    }
-
-    private void tell(NodeId member, Life what) {
-        environment.send(member, new Remember(epoch.get(), what.name(), what.marks()));
     }
 
     /** A member says what it remembers of this node. */
     public void received(NodeId from, Remembered answer) {
-        Life remembered = new Life(answer.life(), answer.marks());
+        if (answer.position() != Remembered.NO_POSITIONS) {
+            takingPositions.add(from);
+        }
+        Life remembered =
+                new Life(answer.life(), answer.marks(), Math.max(0, answer.position()), answer.order());
         if (remembered.name() == life) {
             informed.add(from);
             if (!hasForgotten && informed.containsAll(port.others())) {
                 port.keepIncarnations();
             }
         } else if (heard.add(from)) {
+            order = Math.max(order, remembered.order() + 1);
             if (!found.include(remembered)) {
                 unseen.add(remembered);
                 forget();
@@ -162,36 +226,52 @@ public final class RollbackGuard {
         settle();
     }
 
-    /** Once in a life: whatever else it has not seen is dealt with by that, too. */
+    /** Once in a life: it also covers whatever else the directory turns out to lack. */
     private void forget() {
         if (!hasForgotten) {
             hasForgotten = true;
             isForgetting = true;
             port.forgot(() -> {
                 isForgetting = false;
+                isCopy = false;
                 save();
                 heard.forEach(this::ask);
                 settle();
             });
+        } else if (!isForgetting) {
+            save();
         }
     }
 
     private void settle() {
         long waitedNanos = environment.nanos() - startedNanos;
-        List<NodeId> silent = new ArrayList<>(port.others());
+        List<NodeId> others = port.others();
+        List<NodeId> silent = new ArrayList<>(others);
         silent.removeAll(heard);
         silent.removeAll(informed);
+        if (isCopy && !hasForgotten && silent.stream().allMatch(port::isGivenUp)) {
+            trust();
+            return;
+        }
+        awaited = isCopy && !hasForgotten ? List.copyOf(silent) : List.of();
         if (waitedNanos >= ABSENT_PATIENCE_NANOS) {
             silent.removeAll(gone);
         }
-        isSettled |= !isForgetting && (silent.isEmpty() || waitedNanos >= PATIENCE_NANOS);
-        isVouchedFor = !isForgetting && (!heard.isEmpty() || port.others().isEmpty());
+        isSettled |=
+                !isForgetting && !isCopy && (silent.isEmpty() || waitedNanos >= PATIENCE_NANOS);
+        isVouchedFor = !isForgetting && (!heard.isEmpty() || others.isEmpty());
+        witnesses =
+                isBegun && !isForgetting
+                        ? others.stream()
+                                .filter(one -> takingPositions.contains(one) && !gone.contains(one))
+                                .toList()
+                        : List.of();
     }
 
     /**
-     * A member asks what this node remembers of it, or has it remember something. What it asks is
-     * answered from memory, since a disk that is full here is to keep nobody from starting; what it
-     * tells is acknowledged once it is on disk.
+     * A member asks what this node remembers of it, or has it remember something. A request is
+     * served from memory, so that a full disk here keeps no other node from starting. New
+     * information is acknowledged once it is on disk.
      */
     public void received(NodeId from, Remember request) {
         if (request.life() == Life.NONE.name()) {
@@ -199,7 +279,11 @@ public final class RollbackGuard {
             return;
         }
         Lives before = lives;
-        lives = lives.with(from, new Life(request.life(), request.marks()));
+        takePositions();
+        lives =
+                lives.with(
+                        from,
+                        new Life(request.life(), request.marks(), request.position(), request.order()));
         if (isSaving || !lives.equals(before)) {
             toAnswer.add(from);
             save();
@@ -208,18 +292,52 @@ public final class RollbackGuard {
         }
     }
 
+    /** A member reports its position. That happens with most writes, so saves are batched. */
+    public void received(NodeId from, Position report) {
+        if (unsavedPositions.isEmpty()) {
+            environment.after(POSITION_SAVE_NANOS, this::savePositions);
+        }
+        Life reported = new Life(report.life(), 0, report.position(), report.order());
+        unsavedPositions.merge(
+                from,
+                reported,
+                (one, other) ->
+                        one.name() == other.name()
+                                ? one.merged(other)
+                                : one.order() > other.order() ? one : other);
+    }
+
+    private void savePositions() {
+        if (!unsavedPositions.isEmpty()) {
+            save();
+        }
+    }
+
+    private void takePositions() {
+        unsavedPositions.forEach((member, reported) -> lives = lives.with(member, reported));
+        unsavedPositions.clear();
+    }
+
     private void answer(NodeId member) {
-        Life last = lives.of(member);
-        environment.send(member, new Remembered(epoch.get(), last.name(), last.marks()));
+        Life reported = unsavedPositions.get(member);
+        Life last = (reported == null ? lives : lives.with(member, reported)).of(member);
+        environment.send(
+                member,
+                new Remembered(epoch.get(), last.name(), last.marks(), last.position(), last.order()));
+    }
+
+    private void markWrites() {
+        environment.after(MARK_NANOS, this::markWrites);
+        if (port.position() > markedPosition) {
+            mark();
+        }
     }
 
     private void mark() {
-        environment.after(MARK_NANOS, this::mark);
-        if (port.hasWritten()) {
-            marks++;
-            lives = lives.among(port.others()).with(new Life(life, marks));
-            save();
-        }
+        marks++;
+        markedPosition = port.position();
+        lives = lives.among(port.others());
+        save();
     }
 
     /** One save at a time; what comes meanwhile goes into the next. */
@@ -229,9 +347,12 @@ public final class RollbackGuard {
             return;
         }
         isSaving = true;
-        if (!isForgetting) {
+        takePositions();
+        lives = lives.with(new Life(life, marks, Life.OPEN, order));
+        if (hasForgotten && !isForgetting) {
             unseen.forEach(dealtWith -> lives = lives.with(dealtWith));
             unseen.clear();
+            lives = lives.since(order).in(identity);
         }
         List<NodeId> waiting = List.copyOf(toAnswer);
         toAnswer.clear();
@@ -245,6 +366,7 @@ public final class RollbackGuard {
         if (!isBegun) {
             isBegun = true;
             heard.forEach(this::ask);
+            settle();
         }
         if (marksSaved > savedMarks) {
             savedMarks = marksSaved;
@@ -255,13 +377,13 @@ public final class RollbackGuard {
         }
     }
 
-    /** A few of those who know of this life, chosen at random. */
+    /** A few of the members that know of this life, chosen at random. */
     private void tellOfMarks() {
         List<NodeId> members = new ArrayList<>(informed);
+        members.retainAll(heard);
         members.removeAll(gone);
         for (int i = 0; i < TOLD_OF_MARKS && !members.isEmpty(); i++) {
-            NodeId member = members.remove(environment.random().nextInt(members.size()));
-            tell(member, new Life(life, savedMarks));
+            ask(members.remove(environment.random().nextInt(members.size())));
         }
     }
 }

@@ -3,22 +3,28 @@ package coterie.replication.rollback;
 import coterie.ring.NodeId;
 import java.util.List;
 
-/** What of a node matters to finding out that its folder was rolled back. */
+/** What the {@link RollbackGuard} needs from its node. */
 public interface RollbackPort {
 
     /** All members but this node, in the order of their names. */
     List<NodeId> others();
 
-    /** Whether anything was written here since this was asked last. */
-    boolean hasWritten();
+    /** Whether the member is being removed as dead, and so will never respond. */
+    boolean isGivenUp(NodeId member);
 
-    /** The shards may go on under the incarnations with which they were shut down. */
+    /** The sum of the shards' durable commit numbers. From any thread. */
+    long position();
+
+    /** The position found on disk, or {@code Long.MAX_VALUE} if a shard is known to be empty. */
+    long recoveredPosition();
+
+    /** The shards may keep the incarnations with which they were shut down. */
     void keepIncarnations();
 
     /**
-     * The shards have forgotten something.
+     * The shards have lost data.
      *
-     * @param durable run on the mailbox once they all know that for good
+     * @param durable run on the mailbox once all of them have recorded that
      */
     void forgot(Runnable durable);
 }

@@ -13,9 +13,11 @@ public final class InFlight {
     private final NodeSettings settings;
     private final BackgroundBudget budget;
     private final HeldRecords held;
+    private final PositionReports positions;
     private int requests;
 
-    InFlight(ShardParts parts, NodeSettings settings, BackgroundBudget budget, HeldRecords held) {
+    InFlight(ShardParts parts, NodeSettings settings, BackgroundBudget budget, HeldRecords held, PositionReports positions) {
+        this.positions = positions;
         this.parts = parts;
         this.settings = settings;
         this.budget = budget;
@@ -39,6 +41,7 @@ public final class InFlight {
         return outcome -> {
             requests--;
             budget.requestTook(parts.environment().nanos() - since);
+            positions.beforeResponseToClient();
             listener.accept(outcome);
         };
     }

@@ -4,6 +4,7 @@ import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.ring.NodeId;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** What a shard asks of its node as a whole. Safe to call from any thread. */
 public interface NodePort {
@@ -29,6 +30,9 @@ public interface NodePort {
      * cost one question at a time.
      */
     void fetchRing(NodeId from);
+
+    /** Null if the node's data directory is never restored. */
+    @Nullable Witnesses witnesses();
 
     /** Has all shards know the age of the node's oldest hint. */
     void tellOwnOldestHint();

@@ -33,6 +33,7 @@ public final class ShardContext {
     private final Calls calls;
     private final UnderWay underWay = new UnderWay();
     private final HeldRecords heldRecords;
+    private final PositionReports positions;
     private final InFlight inFlight;
     private final WatchedClock clock;
     private final BackgroundBudget budget;
@@ -59,7 +60,8 @@ public final class ShardContext {
         this.budget = budget;
         this.clock = new WatchedClock(parts.environment()::nanos, parts.environment()::wallMillis);
         this.heldRecords = node.heldRecords(number);
-        this.inFlight = new InFlight(parts, settings, budget, heldRecords);
+        this.positions = new PositionReports(node, parts);
+        this.inFlight = new InFlight(parts, settings, budget, heldRecords, positions);
     }
 
     public NodeId self() {
@@ -129,6 +131,7 @@ public final class ShardContext {
     }
 
     public void reply(NodeId to, Reply reply) {
+        positions.beforeReplyTo(to);
         environment().send(to, reply);
     }
 
@@ -147,11 +150,14 @@ public final class ShardContext {
         return !disconnected.contains(peer);
     }
 
-    /** Whether there is any point in asking the node. */
+    /** Whether the node is connected, and the failure detector considers it alive. */
+    public boolean isReachable(NodeId other) {
+        return canSendTo(other) && node.isReachable(other);
+    }
+
+    /** Whether the node is reachable and has responded recently. */
     public boolean isInReach(NodeId other) {
-        return canSendTo(other)
-                && node.isReachable(other)
-                && !latencies.isSilent(other, environment().nanos());
+        return isReachable(other) && !latencies.isSilent(other, environment().nanos());
     }
 
     /** The nodes in the order in which a request asks them. */

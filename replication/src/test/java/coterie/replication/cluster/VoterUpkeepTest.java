@@ -154,4 +154,29 @@ class VoterUpkeepTest {
         Voters founding = Voters.founding(List.of(node(1)));
         assertThat(better(of("a", "a", "a"), founding)).isNull();
     }
+
+    @Test
+    void seatsMoveOneByOneUntilNoZoneHoldsAMajority() {
+        Membership nine = of("a", "a", "a", "a", "a", "b", "b", "c", "c");
+
+        assertThat(better(nine, voters(1, 2, 3, 4, 5)))
+                .containsExactly(node(2), node(3), node(4), node(5), node(6));
+        assertThat(better(nine, voters(2, 3, 4, 5, 6)))
+                .containsExactly(node(3), node(4), node(5), node(6), node(8));
+        assertThat(better(nine, voters(3, 4, 5, 6, 8)))
+                .containsExactly(node(4), node(5), node(6), node(7), node(8));
+        assertThat(better(nine, voters(4, 5, 6, 7, 8))).isNull();
+    }
+
+    @Test
+    void noSeatMovesIfAnotherZoneWouldOnlyTakeOverTheMajority() {
+        assertThat(better(of("a", "a", "a", "b", "b", "b"), voters(1, 2, 3, 4, 5))).isNull();
+    }
+
+    @Test
+    void noSeatMovesToAnUnreachableMember() {
+        unreachable.add(node(6));
+
+        assertThat(better(of("a", "a", "a", "b", "b", "c"), voters(1, 2, 3, 4, 5))).isNull();
+    }
 }

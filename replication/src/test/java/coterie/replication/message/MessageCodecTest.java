@@ -60,6 +60,7 @@ class MessageCodecTest {
                     "Ping",
                     "PingRequest",
                     "Pong",
+                    "Position",
                     "Present",
                     "Explained",
                     "Probe",

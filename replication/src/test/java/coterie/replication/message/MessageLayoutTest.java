@@ -20,6 +20,7 @@ import coterie.ring.PartitionId;
 import coterie.ring.Target;
 import coterie.storage.Change;
 import coterie.storage.SharedRecord;
+import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
@@ -276,11 +277,22 @@ class MessageLayoutTest {
     }
 
     @Test
-    void layOutWhatIsRememberedOfLives() {
-        String body =
-                "0000000000000000" + "0000000000000005" + "00000000000000ab" + "0000000000000007";
-        assertLayout(new Remember(EPOCH, 0xAB, 7), "a3" + body);
-        assertLayout(new Remembered(EPOCH, 0xAB, 7), "a4" + body);
+    void layOutWhatIsRememberedOfLives() throws MalformedException {
+        String head = "0000000000000000" + "0000000000000005" + "00000000000000ab";
+        String marks = "0000000000000007";
+        String progress = "0000000000000008" + "0000000000000009";
+        assertLayout(new Remember(EPOCH, 0xAB, 7, 8, 9), "a3" + head + marks + progress);
+        assertLayout(new Remembered(EPOCH, 0xAB, 7, 8, 9), "a4" + head + marks + progress);
+        assertLayout(new Position(EPOCH, 0xAB, 8, 9), "a5" + head + progress);
+
+        assertThat(decoded("a3" + head + marks)).isEqualTo(new Remember(EPOCH, 0xAB, 7, 0, 0));
+        assertThat(decoded("a4" + head + marks))
+                .isEqualTo(new Remembered(EPOCH, 0xAB, 7, Remembered.NO_POSITIONS, 0));
+    }
+
+    private static Message decoded(String hex) throws MalformedException {
+        byte[] bytes = HexFormat.of().parseHex(hex);
+        return ((MessageCodec.Known) MessageCodec.decode(bytes, 0, bytes.length)).message();
     }
 
     @Test

@@ -347,4 +347,53 @@ class SloppyRequestTest {
         }
         assertThat(written).singleElement().isInstanceOf(WriteOutcome.Written.class);
     }
+
+    /** This node has no record, the other primaries are slow, and a fallback has none either. */
+    private void anEmptyFallbackRespondsFirst() {
+        reads(Count.Word.QUORUM, null);
+        stage.pass(PATIENCE_MILLIS);
+        answers(fallback);
+        assertThat(read).isEmpty();
+    }
+
+    @Test
+    void anEmptyFallbackDoesNotDecideAReadWhileAReachablePrimaryMayRespond() {
+        anEmptyFallbackRespondsFirst();
+
+        answers(leaver, Stage.written(1), true);
+        answers(stayer, Stage.written(1), true);
+
+        assertThat(((ReadOutcome.Read) read.getFirst()).siblings()).isEqualTo(Stage.written(1));
+    }
+
+    @Test
+    void anEmptyFallbackCountsOnceThePrimariesAreUnreachable() {
+        anEmptyFallbackRespondsFirst();
+
+        shard.disconnected(stayer);
+        assertThat(read).isEmpty();
+        shard.disconnected(leaver);
+        stage.pass(20);
+
+        assertThat(read).singleElement().isInstanceOf(ReadOutcome.Read.class);
+    }
+
+    @Test
+    void anEmptyFallbackCountsWhenTheTimeIsUp() {
+        anEmptyFallbackRespondsFirst();
+
+        stage.pass(TIMEOUT_NANOS / VirtualTime.MILLI);
+
+        assertThat(read).singleElement().isInstanceOf(ReadOutcome.Read.class);
+    }
+
+    @Test
+    void aFallbackThatHasTheValueCountsAtOnce() {
+        reads(Count.Word.QUORUM, null);
+        stage.pass(PATIENCE_MILLIS);
+
+        answers(fallback, Stage.written(1), true);
+
+        assertThat(((ReadOutcome.Read) read.getFirst()).siblings()).isEqualTo(Stage.written(1));
+    }
 }

@@ -3,6 +3,7 @@ package coterie.replication.rollback;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.message.Message;
+import coterie.replication.message.Position;
 import coterie.replication.message.Remember;
 import coterie.replication.message.Remembered;
 import coterie.replication.shard.Environment;
@@ -10,6 +11,7 @@ import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.storage.codec.MalformedException;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
@@ -58,8 +60,18 @@ class RollbackGuardTest {
         }
 
         @Override
-        public boolean hasWritten() {
+        public boolean isGivenUp(NodeId member) {
             return false;
+        }
+
+        @Override
+        public long position() {
+            return 0;
+        }
+
+        @Override
+        public long recoveredPosition() {
+            return 0;
         }
 
         @Override
@@ -77,6 +89,7 @@ class RollbackGuardTest {
                 new Memory(
                         SELF,
                         found,
+                        1,
                         (state, durable) ->
                                 unsaved.add(() -> {
                                     disk = state;
@@ -96,7 +109,7 @@ class RollbackGuardTest {
     }
 
     private static Remember life(long name, long marks) {
-        return new Remember(Epoch.FIRST, name, marks);
+        return new Remember(Epoch.FIRST, name, marks, 0, name == SELF ? 1 : 0);
     }
 
     private static Remember question() {
@@ -104,12 +117,12 @@ class RollbackGuardTest {
     }
 
     private static Remembered remembered(long name, long marks) {
-        return new Remembered(Epoch.FIRST, name, marks);
+        return new Remembered(Epoch.FIRST, name, marks, 0, 0);
     }
 
     @Test
     void aNodeWhoseDiskIsFullSaysWhatItRemembers() {
-        RollbackGuard guard = started(Lives.NONE.with(PEER, new Life(5, 3)));
+        RollbackGuard guard = started(Lives.NONE.with(PEER, new Life(5, 3, 0, 0)));
 
         guard.received(PEER, question());
 
@@ -134,33 +147,33 @@ class RollbackGuardTest {
         guard.received(PEER, life(5, 0));
         assertThat(said).isEmpty();
 
-        assertThat(saved().of(PEER)).isEqualTo(new Life(5, 0));
+        assertThat(saved().of(PEER)).isEqualTo(new Life(5, 0, 0, 0));
         assertThat(said).containsExactly(remembered(5, 0));
     }
 
     @Test
     void aMarkIsWrittenDownAtOnceSoThatARestartDoesNotLoseIt() throws MalformedException {
-        RollbackGuard guard = started(Lives.NONE.with(PEER, new Life(5, 0)));
+        RollbackGuard guard = started(Lives.NONE.with(PEER, new Life(5, 0, 0, 0)));
         saved();
 
         guard.received(PEER, life(5, 1));
 
-        assertThat(saved().of(PEER)).isEqualTo(new Life(5, 1));
+        assertThat(saved().of(PEER)).isEqualTo(new Life(5, 1, 0, 0));
     }
 
     @Test
     void aLateWordOfAnEarlierLifeDoesNotHideTheLastOne() throws MalformedException {
-        RollbackGuard guard = started(Lives.NONE.with(PEER, new Life(5, 8)));
+        RollbackGuard guard = started(Lives.NONE.with(PEER, new Life(5, 8, 0, 0)));
 
         guard.received(PEER, life(6, 0));
         guard.received(PEER, life(5, 9));
 
-        assertThat(saved().of(PEER)).isEqualTo(new Life(6, 0));
+        assertThat(saved().of(PEER)).isEqualTo(new Life(6, 0, 0, 0));
     }
 
     @Test
     void marksOfALaterLifeDoNotMakeUpForThoseThatAnEarlierOneLacks() {
-        RollbackGuard guard = started(Lives.NONE.with(new Life(5, 2)).with(new Life(6, 9)));
+        RollbackGuard guard = started(Lives.NONE.with(new Life(5, 2, 0, 0)).with(new Life(6, 9, 0, 0)));
 
         guard.received(PEER, remembered(5, 3));
 
@@ -169,13 +182,61 @@ class RollbackGuardTest {
 
     @Test
     void whatWasDealtWithIsNotFoundOutAgain() throws MalformedException {
-        RollbackGuard guard = started(Lives.NONE.with(new Life(5, 2)));
+        RollbackGuard guard = started(Lives.NONE.with(new Life(5, 2, 0, 0)));
         guard.received(PEER, remembered(5, 3));
-        assertThat(saved().include(new Life(5, 3))).isFalse();
+        assertThat(saved().include(new Life(5, 3, 0, 0))).isFalse();
 
         unforgotten.getFirst().run();
 
-        assertThat(saved().include(new Life(5, 3))).isTrue();
+        assertThat(saved().include(new Life(5, 3, 0, 0))).isTrue();
         assertThat(said).contains(life(SELF, 0));
+    }
+
+    @Test
+    void aFileOfTheLastReleaseIsCheckedByItsMarksAlone() throws MalformedException {
+        String own = "01" + "0000000000000005" + "02";
+        String others = "01" + "02" + "6e32" + "01" + "0000000000000007" + "03";
+        Lives found = Lives.decode(HexFormat.of().parseHex("02" + own + others));
+
+        assertThat(found.include(new Life(5, 2, 1_000, 0))).isTrue();
+        assertThat(found.include(new Life(5, 3, 0, 0))).isFalse();
+        assertThat(found.of(PEER)).isEqualTo(new Life(7, 3, 0, 0));
+        assertThat(HexFormat.of().formatHex(found.encode())).startsWith("02" + own + others);
+        assertThat(Lives.decode(found.encode())).isEqualTo(found);
+    }
+
+    @Test
+    void aMemberOfTheLastReleaseIsSentNoPositions() throws MalformedException {
+        RollbackGuard guard = started(Lives.NONE);
+        saved();
+
+        guard.received(PEER, new Remembered(Epoch.FIRST, 0, 0, Remembered.NO_POSITIONS, 0));
+        assertThat(guard.witnesses()).isEmpty();
+
+        guard.received(PEER, remembered(SELF, 0));
+        assertThat(guard.witnesses()).containsExactly(PEER);
+    }
+
+    @Test
+    void aPositionIsSavedAsSoonAsItsMemberDisconnects() throws MalformedException {
+        RollbackGuard guard = started(Lives.NONE);
+        guard.received(PEER, new Position(Epoch.FIRST, 5, 41, 3));
+        guard.received(PEER, new Position(Epoch.FIRST, 5, 40, 3));
+
+        guard.disconnected(PEER);
+
+        assertThat(saved().of(PEER)).isEqualTo(new Life(5, 0, 41, 3));
+    }
+
+    @Test
+    void aMemberThatMissedMoreLivesThanAreKeptAccusesNobody() {
+        Lives lives = Lives.NONE;
+        for (int life = 1; life <= Lives.MOST_OWN + 1; life++) {
+            lives = lives.with(new Life(life, 0, 0, life));
+        }
+
+        assertThat(lives.own()).hasSize(Lives.MOST_OWN);
+        assertThat(lives.include(new Life(1, 0, 0, 1))).isTrue();
+        assertThat(lives.include(new Life(1_000, 0, 0, 2))).isFalse();
     }
 }

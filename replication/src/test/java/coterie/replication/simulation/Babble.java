@@ -4,6 +4,7 @@ import coterie.replication.message.Consensus;
 import coterie.replication.message.Gossip;
 import coterie.replication.message.LeaseGrant;
 import coterie.replication.message.Message;
+import coterie.replication.message.Position;
 import coterie.replication.message.Remember;
 import coterie.replication.message.Remembered;
 import coterie.replication.message.RepairReply;
@@ -64,6 +65,7 @@ final class Babble {
                     Consensus _,
                     RingReport _,
                     LeaseGrant _,
+                    Position _,
                     Remember _,
                     Remembered _ ->
                     message;

@@ -112,6 +112,10 @@ final class Cluster {
                 event != Event.REPLICAS_DIVERGED,
                 Rule.NO_NODE_BREAKS,
                 "two replicas tell different truths");
+        findings.require(
+                event != Event.FOLDER_ROLLED_BACK || machine(node).putBackAtNanos() >= 0,
+                Rule.NO_FALSE_ACCUSATION,
+                node + " takes its data directory for restored");
     }
 
     void befell(Mishap mishap) {

@@ -63,6 +63,9 @@ public enum Fault {
     CLAIMS_COMPARISONS,
     /** A replica says that it holds nothing, whatever it holds. */
     DENIES_RECORDS,
+    /** A witness does not say how old the life is that it remembers. */
+    ACCUSES_BY_ANY_LIFE,
+
     /** A member says that it goes by the newest epoch, whatever its requests go by. */
     CLAIMS_EPOCH,
     /** A member says that it has all copies that it has yet to make, so that it is read from. */

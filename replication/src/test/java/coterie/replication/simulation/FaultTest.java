@@ -109,6 +109,7 @@ class FaultTest {
                 new Pair(Fault.COLLECTS_ON_TIME_ALONE, Rule.NOTHING_COMES_BACK),
                 new Pair(Fault.SHORTENS_ON_TIME_ALONE, Rule.NOTHING_COMES_BACK),
                 new Pair(Fault.ANSWERS_UNVERIFIED, Rule.NO_STALE_READ, Plot.LOST_DISKS),
+                new Pair(Fault.ACCUSES_BY_ANY_LIFE, Rule.NO_FALSE_ACCUSATION),
                 new Pair(Fault.TRUSTS_STALE_TREES, Rule.REPLICAS_CONVERGE),
                 new Pair(Fault.SETTLES_UNPAID, Rule.OWED_IS_PAID),
                 new Pair(Fault.CLAIMS_COMPARISONS, Rule.OWED_IS_PAID),

@@ -5,6 +5,7 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.Held;
 import coterie.storage.Hint;
+import coterie.storage.codec.MalformedException;
 import coterie.storage.core.Durability;
 import coterie.storage.core.SimulatedDisk;
 import coterie.storage.core.SimulatedShard;
@@ -51,6 +52,8 @@ final class Machine {
     private long wipedAtNanos = -1;
     private long givenUpAtNanos = -1;
     private long putBackAtNanos = -1;
+    private long fileIdentity = 1;
+    private boolean isCopyUnchecked;
 
     /**
      * @param clock by which its processes live
@@ -271,6 +274,16 @@ final class Machine {
         cluster.befell(Mishap.DISK_PUT_BACK);
     }
 
+    /** Gives its files another identity, as copying them one by one does. */
+    void copyFiles() {
+        fileIdentity++;
+        isCopyUnchecked = true;
+    }
+
+    long fileIdentity() {
+        return fileIdentity;
+    }
+
     /** When its disks were last replaced by older copies, or -1. */
     long putBackAtNanos() {
         return putBackAtNanos;
@@ -288,7 +301,8 @@ final class Machine {
 
     /** Whether it lost a disk and does not yet know again all that the others do. */
     boolean hasForgotten() {
-        return wipedAtNanos >= 0 && disks.haveForgotten();
+        isCopyUnchecked = isCopyUnchecked && !retired && storedLives().identity() != fileIdentity;
+        return isCopyUnchecked || (wipedAtNanos >= 0 && disks.haveForgotten());
     }
 
     Disks disks() {
@@ -372,6 +386,14 @@ final class Machine {
     /** What it remembers of its own lives and of other machines'. */
     StateDisk lives() {
         return lives;
+    }
+
+    Lives storedLives() {
+        try {
+            return Lives.decode(lives.found());
+        } catch (MalformedException malformed) {
+            throw new IllegalStateException("a node saves what cannot be read", malformed);
+        }
     }
 
     /** The last trees that each question about them was answered with. */

@@ -99,13 +99,11 @@ final class NodeProcess {
     }
 
     private Memory memory(SplittableRandom random) {
-        StateDisk disk = machine.lives();
-        try {
-            Lives found = Lives.decode(disk.found());
-            return new Memory(random.nextLong(), found, store(disk, random, "its lives"));
-        } catch (MalformedException malformed) {
-            throw new IllegalStateException("a node saves what cannot be read", malformed);
-        }
+        return new Memory(
+                random.nextLong(),
+                machine.storedLives(),
+                machine.fileIdentity(),
+                store(machine.lives(), random, "its lives"));
     }
 
     void start() {

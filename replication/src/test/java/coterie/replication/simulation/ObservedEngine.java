@@ -307,6 +307,16 @@ final class ObservedEngine implements StorageEngine {
     }
 
     @Override
+    public long position() {
+        return engine.position();
+    }
+
+    @Override
+    public long recoveredPosition() {
+        return engine.recoveredPosition();
+    }
+
+    @Override
     public boolean startedEmpty() {
         return engine.startedEmpty();
     }

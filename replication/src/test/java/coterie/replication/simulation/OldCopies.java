@@ -3,6 +3,7 @@ package coterie.replication.simulation;
 import coterie.replication.rollback.Life;
 import coterie.replication.rollback.Lives;
 import coterie.ring.Key;
+import coterie.ring.NodeId;
 import coterie.storage.Collect;
 import coterie.storage.Held;
 import coterie.storage.codec.MalformedException;
@@ -10,6 +11,7 @@ import coterie.storage.core.SimulatedDisk;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
@@ -21,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>What may be claimed then: the machine goes on under another incarnation, so no dot is issued
  * twice; and what was acknowledged or read is there at the end, as long as another replica holds
- * it. What may not: a copy of the life that it was in, not older than some seconds, is taken for
- * sound, so no read may count on quorums of the time before. And a copy that is older than the
+ * it. What may not: where the files keep their identity and no witness responds, the copy is
+ * taken for current, so no read may count on earlier quorums. And a copy that is older than the
  * collection of a tombstone, or than the shortening of a context, brings back what was superseded:
  * such a copy is not put back here, nor while a collection may be under way.
  */
@@ -34,6 +36,8 @@ final class OldCopies {
     private @Nullable Machine copied;
     private List<SimulatedDisk> copies = List.of();
     private byte[] lives = {};
+    private long position;
+    private Set<NodeId> members = Set.of();
     private @Nullable StateDisk agreement;
     private Map<Key, BitSet> gone = new TreeMap<>();
 
@@ -66,32 +70,37 @@ final class OldCopies {
     }
 
     /**
-     * The same where nodes make promises, which a copy breaks until its node knows that it is old.
-     * So a machine starts anew once it is copied, and the copy is put back when all others remember
-     * that: whomever it reaches first will tell it.
+     * The same where nodes make promises, which a copy would break. The copy is made at any moment,
+     * and restored file by file once one other member remembers more, whether or not that member
+     * runs. Until the copy has been checked, no other machine loses its disk.
      */
-    @Nullable Machine strikeWhereAllRemember() {
+    @Nullable Machine strikeWhereOneRemembers() {
         Machine machine = copied;
         if (machine == null) {
             copy();
-            if (copied != null) {
-                copied.crash();
-                copied.start();
-            }
             return null;
         }
-        return cluster.machines().stream()
-                        .allMatch(other -> other == machine || remembersLaterLife(other, machine))
-                ? strike()
-                : null;
+        List<Machine> others =
+                cluster.machines().stream().filter(one -> one != machine && !one.isRetired()).toList();
+        if (machine.isRetired() || agreement == null) {
+            copied = null;
+            return null;
+        }
+        if (others.stream().anyMatch(Machine::hasForgotten)
+                || others.stream().noneMatch(other -> remembersMore(other, machine))) {
+            return null;
+        }
+        Machine restored = strike();
+        if (restored != null) {
+            restored.copyFiles();
+        }
+        return restored;
     }
 
-    private boolean remembersLaterLife(Machine other, Machine machine) {
-        List<Life> known =
-                decoded(other.lives().found()).others().getOrDefault(machine.id(), List.of());
-        return !known.isEmpty()
-                && decoded(lives).own().stream()
-                        .noneMatch(life -> life.name() == known.getLast().name());
+    /** A witness must have been a member when the copy was made, or the copy cannot ask it. */
+    private boolean remembersMore(Machine other, Machine machine) {
+        return members.contains(other.id())
+                && !decoded(lives).endedAt(position).include(other.storedLives().of(machine.id()));
     }
 
     private static Lives decoded(byte[] lives) {
@@ -110,6 +119,13 @@ final class OldCopies {
             copied = machine;
             copies = machine.disks().copies();
             lives = machine.lives().found();
+            NodeProcess process = machine.process();
+            // A stopped or incomplete copy is told from later states by its lives alone.
+            position =
+                    process == null || machine.disks().haveForgotten()
+                            ? Long.MAX_VALUE
+                            : process.engines().stream().mapToLong(one -> one.engine().position() + 1).sum();
+            members = process == null ? decoded(lives).others().keySet() : process.node().agreed().membership().states().keySet();
             StateDisk agreed = machine.agreement();
             agreement = agreed == null ? null : new StateDisk(agreed.found());
             gone = gone();

@@ -6,6 +6,7 @@ import coterie.replication.message.Consensus;
 import coterie.replication.message.Gossip;
 import coterie.replication.message.LeaseGrant;
 import coterie.replication.message.Message;
+import coterie.replication.message.Position;
 import coterie.replication.message.Remember;
 import coterie.replication.message.Remembered;
 import coterie.replication.message.Reply;
@@ -71,6 +72,7 @@ final class RingSabotage {
             }
             case RingReport _,
                     LeaseGrant _,
+                    Position _,
                     Remember _,
                     Remembered _,
                     Request<?> _,

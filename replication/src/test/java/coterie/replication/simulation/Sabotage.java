@@ -7,6 +7,7 @@ import coterie.replication.message.Consensus;
 import coterie.replication.message.Gossip;
 import coterie.replication.message.LeaseGrant;
 import coterie.replication.message.Message;
+import coterie.replication.message.Position;
 import coterie.replication.message.Remember;
 import coterie.replication.message.Remembered;
 import coterie.replication.message.RepairReply;
@@ -102,6 +103,8 @@ final class Sabotage {
                     when fault == Fault.INVENTS_EVIDENCE
                             && forwarded.outcome() instanceof WriteOutcome.Written written ->
                     new Reply.Forwarded(forwarded.id(), forwarded.epoch(), invented(written));
+            case Remembered life when fault == Fault.ACCUSES_BY_ANY_LIFE ->
+                    new Remembered(life.epoch(), life.life(), life.marks(), life.position(), 0);
             case Reply.HeldReply held when fault == Fault.ANSWERS_UNVERIFIED ->
                     new Reply.HeldReply(held.id(), held.epoch(), held.record(), true);
             case Reply.HeldReply held when fault == Fault.DENIES_RECORDS ->
@@ -130,6 +133,7 @@ final class Sabotage {
                     Consensus _,
                     RingReport _,
                     LeaseGrant _,
+                    Position _,
                     Remember _,
                     Remembered _ ->
                     message;
@@ -216,6 +220,7 @@ final class Sabotage {
                     Consensus _,
                     RingReport _,
                     LeaseGrant _,
+                    Position _,
                     Remember _,
                     Remembered _ ->
                     to;

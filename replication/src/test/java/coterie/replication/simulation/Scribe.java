@@ -5,6 +5,7 @@ import coterie.replication.message.Gossip;
 import coterie.replication.message.LeaseGrant;
 import coterie.replication.message.Message;
 import coterie.replication.message.MessageCodec;
+import coterie.replication.message.Position;
 import coterie.replication.message.Remember;
 import coterie.replication.message.Remembered;
 import coterie.replication.message.RepairReply;
@@ -127,7 +128,7 @@ final class Scribe implements Narrator {
 
     private boolean isLeftOut(NodeId to, Message message) {
         return switch (message) {
-            case Gossip _, Consensus _, RingReport _, LeaseGrant _, Remember _, Remembered _ ->
+            case Gossip _, Consensus _, RingReport _, LeaseGrant _, Position _, Remember _, Remembered _ ->
                     true;
             case RepairRequest<?> request ->
                     partition != null && !request.partition().equals(partition);

@@ -8,6 +8,7 @@ import coterie.replication.message.Consensus;
 import coterie.replication.message.Gossip;
 import coterie.replication.message.LeaseGrant;
 import coterie.replication.message.Message;
+import coterie.replication.message.Position;
 import coterie.replication.message.RegisterReply;
 import coterie.replication.message.RegisterRequest;
 import coterie.replication.message.Remember;
@@ -111,6 +112,7 @@ final class Shorthand {
             case Consensus consensus -> consensus.message().getClass().getSimpleName();
             case RingReport report -> "RingReport of epoch " + report.epoch();
             case LeaseGrant grant -> "LeaseGrant" + (grant.given() ? "" : ", none");
+            case Position _ -> "Position";
             case Remember _ -> "Remember";
             case Remembered _ -> "Remembered";
             case RepairReply repair -> of(repair);

@@ -51,23 +51,19 @@ final class StrongPlot {
         clients.start();
         transactions.start();
         turn();
-        Scenario scenario = cluster.scenario();
-        // A lost disk or a new member would be one more who does not remember.
-        if (scenario.seed() % 3 == 1
-                && scenario.troubles().wipeEveryNanos() == 0
-                && scenario.turnover().changes() == 0) {
+        if (cluster.scenario().seed() % 3 == 1) {
             putBack(new OldCopies(cluster, new Wipes(cluster, random), random));
         }
     }
 
-    /** Once in a run, since the copy remembers little of the others. */
+    /** At any moment, also during ring changes and after disks were replaced. */
     private void putBack(OldCopies copies) {
-        Machine machine = cluster.isHealing() ? null : copies.strikeWhereAllRemember();
-        if (machine != null) {
-            machine.start();
-        } else if (!cluster.isHealing()) {
-            cluster.schedule()
-                    .after(random.nextLong(TURN_NANOS), "an old copy", () -> putBack(copies));
+        if (!cluster.isHealing()) {
+            Machine machine = copies.strikeWhereOneRemembers();
+            if (machine != null) {
+                machine.start();
+            }
+            cluster.schedule().after(random.nextLong(TURN_NANOS), "an old copy", () -> putBack(copies));
         }
     }
 

@@ -66,6 +66,7 @@ public final class Engine implements StorageEngine {
     private final CommitLog log;
     private final Layers layers;
     private final Dots dots;
+    private final long recoveredPosition;
     private final Room room;
     private final UpdateQueue queue;
     private final GroupCommit groups;
@@ -97,6 +98,7 @@ public final class Engine implements StorageEngine {
         ShardState found =
                 new Recovery(tables, log, disk.space(), partitioner, memoryBytes, hash, host.log())
                         .recover();
+        recoveredPosition = found.commits();
         dots = new Dots(found, run, host.random());
         ShardTrees trees = ShardTrees.load(tables, partitioner, found, host);
         ShardState opened = dots.next(false, null);
@@ -147,6 +149,16 @@ public final class Engine implements StorageEngine {
     @Override
     public long incarnation() {
         return dots.incarnation();
+    }
+
+    @Override
+    public long position() {
+        return dots.state().commits();
+    }
+
+    @Override
+    public long recoveredPosition() {
+        return recoveredPosition;
     }
 
     @Override

@@ -9,13 +9,17 @@ import coterie.storage.core.Engine;
 import coterie.storage.core.StorageSettings;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileTime;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
 /**
@@ -105,6 +109,17 @@ public final class DataFolder implements AutoCloseable {
     /** The random id of this very folder. */
     public long folderId() {
         return label.folderId();
+    }
+
+    /**
+     * A number, never 0, that survives renaming the directory but not copying it file by file. It
+     * is derived from the inode and creation time of the lock file, which is never written.
+     */
+    public long fileIdentity() throws IOException {
+        Path lock = path.resolve(ClaimedFolder.LOCK_NAME);
+        long inode = ((Number) Files.getAttribute(lock, "unix:ino")).longValue();
+        FileTime created = Files.readAttributes(lock, BasicFileAttributes.class).creationTime();
+        return (inode * 0x9E37_79B9_7F4A_7C15L + created.to(TimeUnit.MICROSECONDS)) | 1;
     }
 
     /** The file for what this node knows of the cluster's agreement. */
