@@ -14,8 +14,9 @@ enum ApiOperation {
     /** Its route looks at each key, as does that of a snapshot. */
     TRANSACTION(Need.ANY_ROLE),
     SNAPSHOT(Need.ANY_ROLE),
-    /** The lock's name counts as a bucket's. */
-    LOCK(Need.WRITE),
+    /** Their route checks the role, since a lock's name need not be that of a bucket. */
+    LOCK(Need.ANY_ROLE),
+    LOCK_GET(Need.ANY_ROLE),
     BUCKET_GET(Need.READ),
     BUCKET_PUT(Need.ADMIN),
     STATUS(Need.ANY_ROLE),

@@ -41,7 +41,7 @@ final class KeyPath {
     }
 
     /**
-     * The bucket or lock that a path like {@code /v1/WORD/NAME} or {@code /v1/WORD/NAME/KEY} is
+     * The bucket that a path like {@code /v1/WORD/NAME} or {@code /v1/WORD/NAME/KEY} is
      * about.
      */
     static String subject(String path) {

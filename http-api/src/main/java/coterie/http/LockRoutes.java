@@ -1,5 +1,6 @@
 package coterie.http;
 
+import coterie.replication.agreed.Grant;
 import coterie.replication.lock.LockName;
 import coterie.replication.lock.LockOutcome;
 import coterie.replication.lock.LockRequest;
@@ -10,7 +11,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** {@code /v1/locks/{id}}: locks that run out unless they are renewed. */
+/** {@code /v1/locks/{name}}: locks that run out unless they are renewed. */
 final class LockRoutes {
 
     /** The most bytes of a body. */
@@ -34,8 +35,14 @@ final class LockRoutes {
         this.gate = gate;
     }
 
+    void show(HttpExchange exchange, RequestTarget target) {
+        LockName name = name(exchange, target, Grant.Role.READ);
+        target.parameters(Set.of());
+        ask(exchange, new LockRequest.Show(name), MAX_NANOS);
+    }
+
     void take(HttpExchange exchange, RequestTarget target) {
-        LockName name = name(exchange, target);
+        LockName name = name(exchange, target, Grant.Role.WRITE);
         target.parameters(Set.of());
         BodyReader.read(
                 exchange,
@@ -47,7 +54,7 @@ final class LockRoutes {
     }
 
     void renew(HttpExchange exchange, RequestTarget target) {
-        LockName name = name(exchange, target);
+        LockName name = name(exchange, target, Grant.Role.WRITE);
         target.parameters(Set.of());
         BodyReader.read(
                 exchange,
@@ -60,18 +67,20 @@ final class LockRoutes {
     }
 
     void release(HttpExchange exchange, RequestTarget target) {
-        LockName name = name(exchange, target);
+        LockName name = name(exchange, target, Grant.Role.WRITE);
         byte[] token = target.parameters(Set.of("token")).getOrDefault("token", new byte[0]);
         String text = new String(token, StandardCharsets.UTF_8);
         ask(exchange, new LockRequest.Release(name, LockBody.token(text)), MAX_NANOS);
     }
 
-    private static LockName name(HttpExchange exchange, RequestTarget target) {
+    private static LockName name(HttpExchange exchange, RequestTarget target, Grant.Role role) {
         StrongHeaders.refuseOthers(exchange.headers());
         String path = target.path();
         byte[] name = PercentText.decodeTarget(path, PREFIX.length(), path.length(), "the lock");
         try {
-            return new LockName(new String(name, StandardCharsets.UTF_8));
+            LockName lock = new LockName(new String(name, StandardCharsets.UTF_8));
+            Reception.require(exchange, role, LockName.scopeOf(lock.value()));
+            return lock;
         } catch (IllegalArgumentException e) {
             throw RequestRefused.badRequest(String.valueOf(e.getMessage()));
         }
@@ -108,6 +117,14 @@ final class LockRoutes {
                 document.put("ttl", LockBody.text(held.ttl()));
                 exchange.json(200, document);
             }
+            case LockOutcome.Holder holder -> {
+                Map<String, Object> document = new LinkedHashMap<>();
+                document.put("owner", holder.owner());
+                document.put("token", holder.token());
+                document.put("ttl", LockBody.text(holder.ttl()));
+                exchange.json(200, document);
+            }
+            case LockOutcome.Free _ -> exchange.problem(Problem.notFound(lock + " is free"));
             case LockOutcome.Released _ -> exchange.end(204);
             case LockOutcome.Locked locked ->
                     exchange.problem(
@@ -131,8 +148,11 @@ final class LockRoutes {
                             Problem.notReady(
                                     "the node is stopping and cannot wait for a lock; use another node"));
             case LockOutcome.Failed failed -> {
-                meter.writeFailed(failed.failure());
-                exchange.problem(Failures.problem(failed.failure(), true));
+                boolean isWrite = !(request instanceof LockRequest.Show);
+                if (isWrite) {
+                    meter.writeFailed(failed.failure());
+                }
+                exchange.problem(Failures.problem(failed.failure(), isWrite));
             }
         }
     }

@@ -5,6 +5,7 @@ import static coterie.http.ApiOperation.BUCKET_GET;
 import static coterie.http.ApiOperation.BUCKET_PUT;
 import static coterie.http.ApiOperation.LIST;
 import static coterie.http.ApiOperation.LOCK;
+import static coterie.http.ApiOperation.LOCK_GET;
 import static coterie.http.ApiOperation.OTHER;
 import static coterie.http.ApiOperation.SNAPSHOT;
 import static coterie.http.ApiOperation.STATUS;
@@ -101,7 +102,8 @@ final class RouteTable {
         LockRoutes locks =
                 new LockRoutes(new LockLoop(vertx, parts.strong()), meter, admission, parts.gate());
         routes.at(
-                "/v1/locks/{id}",
+                "/v1/locks/{name}",
+                on(GET, LOCK_GET, whileOpen(locks::show)),
                 on(POST, LOCK, whileOpen(locks::take)),
                 on(PUT, LOCK, whileOpen(locks::renew)),
                 on(DELETE, LOCK, whileOpen(locks::release)));

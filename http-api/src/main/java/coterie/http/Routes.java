@@ -25,7 +25,7 @@ final class Routes {
 
     /** What may stand for a name in braces: a key is all that follows its bucket's slash. */
     private static final Map<String, String> PARTS =
-            Map.of("{bucket}", "[^/]*", "{key}", "(?s:.*)", "{id}", "[^/]+");
+            Map.of("{bucket}", "[^/]*", "{key}", "(?s:.*)", "{id}", "[^/]+", "{name}", "(?s:.+)");
 
     private final Router router;
     private final RequestReport.Audience audience;

@@ -3,6 +3,7 @@ package coterie.http;
 import coterie.replication.agreed.Grant;
 import coterie.replication.api.Failure;
 import coterie.replication.lock.GivenTokens;
+import coterie.replication.lock.LockName;
 import coterie.replication.register.Fence;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -30,7 +31,7 @@ record StrongAdmission(AdmissionControl admission, GivenTokens tokens) {
             admission.enter(exchange, timeoutNanos, body, begin);
             return;
         }
-        Reception.require(exchange, Grant.Role.WRITE, fence.lock());
+        Reception.require(exchange, Grant.Role.WRITE, LockName.scopeOf(fence.lock()));
         long deadline = System.nanoTime() + timeoutNanos;
         LongConsumer found =
                 newest -> {

@@ -1,5 +1,6 @@
 package coterie.http;
 
+import coterie.replication.lock.LockName;
 import coterie.replication.register.Condition;
 import coterie.replication.register.Fence;
 import coterie.replication.register.Version;
@@ -157,7 +158,7 @@ final class StrongHeaders {
             return null;
         }
         Matcher matcher = FENCED.matcher(text);
-        if (matcher.matches() && Key.isBucket(matcher.group(1))) {
+        if (matcher.matches() && LockName.isValid(matcher.group(1))) {
             long token = Long.parseUnsignedLong(matcher.group(2));
             if (token >= 0) {
                 return new Fence(matcher.group(1), token);
@@ -169,7 +170,7 @@ final class StrongHeaders {
                         + text
                         + "', but must be NAME=TOKEN: the lock's name, 1 to "
                         + Key.MAX_BUCKET_LENGTH
-                        + " of A-Za-z0-9._-, and its fencing token, from 0 to "
+                        + " of A-Za-z0-9._:/-, and its fencing token, from 0 to "
                         + Long.MAX_VALUE);
     }
 

@@ -157,13 +157,27 @@ class LockRoutesTest {
     }
 
     @Test
+    void theHolderIsShownUnderEitherSpellingOfTheName() {
+        String plain = "/v1/locks/jobs/nightly:1";
+        String encoded = "/v1/locks/jobs%2Fnightly%3A1";
+        assertProblem(api.request("GET", plain), 404, "not-found", "'jobs/nightly:1' is free");
+
+        api.send("POST", plain, "{\"owner\":\"ann\",\"ttl\":\"1m\"}");
+
+        assertThat(api.request("GET", encoded).text())
+                .isEqualTo("{\"owner\":\"ann\",\"token\":1,\"ttl\":\"1m\"}");
+        assertThat(api.put("/v1/strong/b/k", "v", "Coterie-Fence: jobs/nightly:1=1").status()).isEqualTo(204);
+        api.request("DELETE", encoded + "?token=1");
+        assertThat(api.request("GET", plain).status()).isEqualTo(404);
+    }
+
+    @Test
     void whatIsWrongWithANameOrHeaderIsNamed() {
         String body = "{\"owner\":\"a\"}";
-        for (String name : List.of("a%20b", "~x", "a=b", "x".repeat(65), "%FF")) {
+        for (String name : List.of("a%20b", "~x", "a=b", "/a", ":a", "x".repeat(65), "%FF")) {
             assertProblem(api.send("POST", "/v1/locks/" + name, body), 400, "bad-request", "64");
         }
-        assertThat(api.send("POST", "/v1/locks/a/b", body).status()).isEqualTo(404);
-        assertThat(api.request("GET", LOCK).header("Allow")).isEqualTo("POST, PUT, DELETE");
+        assertThat(api.request("PATCH", LOCK).header("Allow")).isEqualTo("GET, POST, PUT, DELETE");
         assertProblem(api.send("POST", LOCK, body, "Coterie-W: 2"), 400, "bad-request", "W");
         assertProblem(
                 api.send("POST", LOCK, body, "Coterie-Timeout-Ms: 0"), 400, "bad-request", "60000");

@@ -22,8 +22,18 @@ public sealed interface StrongOutcome extends RegisterOutcome
         return version == null || content == null ? Absent.ABSENT : new Found(version, content);
     }
 
-    /** The key's value at one moment between request and answer. */
-    record Found(Version version, Content content) implements StrongOutcome {}
+    /**
+     * The key's value at one moment between request and response.
+     *
+     * @param ageNanos how long a replica has held this version, at least; known for locks only
+     */
+    record Found(Version version, Content content, long ageNanos) implements StrongOutcome {
+
+        /** Of unknown age. */
+        public Found(Version version, Content content) {
+            this(version, content, 0);
+        }
+    }
 
     /** There was none. */
     enum Absent implements StrongOutcome {

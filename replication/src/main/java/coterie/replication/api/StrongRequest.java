@@ -43,8 +43,18 @@ public record StrongRequest(
     /** A client asks for a {@link Change}; the others are the steps of transactions. */
     public sealed interface Action {}
 
-    /** To put an intent on the key, if the condition holds. */
-    public record Intend(Intent intent, Condition condition) implements Action {}
+    /**
+     * To put an intent on the key, if the condition holds.
+     *
+     * @param mayWait whether it may wait for the key's holder without risking a deadlock
+     */
+    public record Intend(Intent intent, Condition condition, boolean mayWait) implements Action {
+
+        /** One that does not wait. */
+        public Intend(Intent intent, Condition condition) {
+            this(intent, condition, false);
+        }
+    }
 
     /** To take away the intent of this try, if it is still there, and keep its value or not. */
     public record Resolve(Version attempt, boolean isCommitted) implements Action {}

@@ -28,6 +28,11 @@ record Attempt(LockRequest request, long id) {
     Step next(@Nullable LockState state, boolean hasRunOut) {
         return switch (request) {
             case LockRequest.Take take -> take(take, state, hasRunOut);
+            case LockRequest.Show _ ->
+                    new Step.Answer(
+                            state != null && state.isHeld() && !hasRunOut
+                                    ? new LockOutcome.Holder(state.owner(), state.token(), state.ttl())
+                                    : LockOutcome.Free.FREE);
             case LockRequest.Renew renew -> ofHolder(renew.token(), true, state);
             case LockRequest.Release release -> ofHolder(release.token(), false, state);
         };

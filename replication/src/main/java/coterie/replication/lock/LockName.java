@@ -2,28 +2,45 @@ package coterie.replication.lock;
 
 import coterie.ring.Key;
 import java.nio.charset.StandardCharsets;
+import java.util.regex.Pattern;
 
 /**
- * The name of a lock, which follows the rules for buckets.
+ * The name of a lock.
  *
- * @param value 1 to 64 of {@code A-Za-z0-9._-}
+ * @param value as {@link #RULE} says
  */
 public record LockName(String value) {
 
+    /** What a name may be, for error messages. */
+    public static final String RULE =
+            "1 to "
+                    + Key.MAX_BUCKET_LENGTH
+                    + " of the characters A-Z, a-z, 0-9, '.', '_', '-', ':' and '/', not starting with ':' or '/'";
+
     private static final String BUCKET = Key.OWN_BUCKET + "locks";
+    private static final Pattern SEPARATOR = Pattern.compile("[:/]");
 
     /**
      * @throws IllegalArgumentException naming the offender and the rule
      */
     public LockName {
-        if (!Key.isBucket(value)) {
-            throw new IllegalArgumentException(
-                    "lock '"
-                            + value
-                            + "' is not 1 to "
-                            + Key.MAX_BUCKET_LENGTH
-                            + " of the characters A-Z, a-z, 0-9, '.', '_' and '-'");
+        if (!isValid(value)) {
+            throw new IllegalArgumentException("lock '" + value + "' is not " + RULE);
         }
+    }
+
+    public static boolean isValid(String value) {
+        return Key.isBucket(scopeOf(value)) && Key.isBucket(SEPARATOR.matcher(value).replaceAll("-"));
+    }
+
+    /** The name up to its first separator, which access roles treat as a bucket. */
+    public static String scopeOf(String value) {
+        return SEPARATOR.split(value, 2)[0];
+    }
+
+    /** Whether the strong key holds a lock. */
+    public static boolean isLock(Key key) {
+        return key.bucket().equals(BUCKET);
     }
 
     /** The strong key that holds the lock. */

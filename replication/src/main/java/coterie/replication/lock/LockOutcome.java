@@ -14,6 +14,14 @@ public sealed interface LockOutcome {
      */
     record Held(long token, Duration ttl) implements LockOutcome {}
 
+    /** The answer to {@link LockRequest.Show} while the lock is held. */
+    record Holder(String owner, long token, Duration ttl) implements LockOutcome {}
+
+    /** The answer to {@link LockRequest.Show} if the lock could be acquired. */
+    enum Free implements LockOutcome {
+        FREE
+    }
+
     /** The token no longer holds the lock, and nobody else has taken it since. */
     enum Released implements LockOutcome {
         RELEASED

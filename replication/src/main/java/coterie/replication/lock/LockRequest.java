@@ -31,6 +31,9 @@ public sealed interface LockRequest {
         public static final Duration MAX_PATIENCE = Duration.ofSeconds(50);
     }
 
+    /** Asks who holds the lock. */
+    record Show(LockName name) implements LockRequest {}
+
     /** Lets the whole time of a lock begin anew. */
     record Renew(LockName name, long token) implements LockRequest {}
 

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Carries out requests to locks. Used on the thread of its port alone.
  *
  * <p>No clock is shared. The holder counts its time from when it sent the request that gave it, and
- * others from when they saw what that request wrote, which is later. They wait 3 % longer, since
+ * others from when a replica first stored what that request wrote, which is later. They wait 3 % longer, since
  * two clocks of which each is wrong by 1 % are 1.01 / 0.99 = 1.0202 apart.
  */
 public final class Locks {
@@ -117,12 +117,12 @@ public final class Locks {
             switch (outcome) {
                 case StrongOutcome.Found found -> {
                     try {
-                        go(found.version(), LockState.decode(found.content()));
+                        go(found.version(), LockState.decode(found.content()), found.ageNanos());
                     } catch (MalformedException e) {
                         end(new LockOutcome.Failed(LockState.unreadable(e)));
                     }
                 }
-                case StrongOutcome.Absent _ -> go(null, null);
+                case StrongOutcome.Absent _ -> go(null, null, 0);
                 case Failure failure -> failed(failure);
                 case StrongOutcome.Changed _,
                         StrongOutcome.ConditionFailed _,
@@ -133,14 +133,14 @@ public final class Locks {
         }
 
         /** Takes the next step from what the lock is now. */
-        private void go(@Nullable Version version, @Nullable LockState state) {
+        private void go(@Nullable Version version, @Nullable LockState state, long ageNanos) {
             if (unsettled != null && !Objects.equals(unsettled.base(), version)) {
                 unsettled = null;
             }
             long toRunOutNanos = 0;
             if (version != null && state != null && state.isHeld()) {
                 long now = port.nanos();
-                long seenNanos = now - sightings.seen(attempt.request().name(), version, now);
+                long seenNanos = now - sightings.seen(attempt.request().name().key(), version, now - ageNanos);
                 toRunOutNanos = runsOutAfterNanos(state.ttl()) - seenNanos;
             }
             switch (attempt.next(state, toRunOutNanos <= 0)) {
@@ -161,7 +161,7 @@ public final class Locks {
 
         private void written(StrongOutcome outcome, @Nullable Version base, LockState next) {
             switch (outcome) {
-                case StrongOutcome.Changed changed -> go(changed.version(), next);
+                case StrongOutcome.Changed changed -> go(changed.version(), next, 0);
                 case StrongOutcome.ConditionFailed _ -> look();
                 case Failure failure -> {
                     if (failure instanceof Failure.QuorumNotMet missed

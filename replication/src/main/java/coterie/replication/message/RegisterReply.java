@@ -18,8 +18,16 @@ import org.jspecify.annotations.Nullable;
 /** The answer to a {@link RegisterRequest} of the same id. */
 public sealed interface RegisterReply extends Reply {
 
-    /** What the replica says. */
-    record Said(long id, Epoch epoch, Answer answer) implements RegisterReply {
+    /**
+     * What the replica says.
+     *
+     * @param ageNanos how long it has held the version of a lock that it reports, or 0
+     */
+    record Said(long id, Epoch epoch, Answer answer, long ageNanos) implements RegisterReply {
+
+        public Said(long id, Epoch epoch, Answer answer) {
+            this(id, epoch, answer, 0);
+        }
 
         static final int KIND = 0xB0;
 
@@ -31,12 +39,15 @@ public sealed interface RegisterReply extends Reply {
         @Override
         public void encode(Output out) {
             QuestionCodec.encode(out, answer);
+            if (ageNanos != 0) {
+                out.u64(ageNanos);
+            }
         }
 
         /** Null where the answer is one of a newer version. */
         static @Nullable Said decode(long id, Epoch epoch, Input in) throws MalformedException {
             Answer answer = QuestionCodec.decodeAnswer(in);
-            return answer == null ? null : new Said(id, epoch, answer);
+            return answer == null ? null : new Said(id, epoch, answer, in.remaining() < Long.BYTES ? 0 : Math.max(0, in.u64()));
         }
     }
 

@@ -110,6 +110,9 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
             StrongCodec.encode(out, action);
             RegisterCodec.encode(out, fence);
             out.u8(isTraced ? 1 : 0);
+            if (action instanceof StrongRequest.Intend intend && intend.mayWait()) {
+                out.u8(1);
+            }
         }
 
         static Propose decode(long id, Epoch epoch, Input in) throws MalformedException {
@@ -117,7 +120,11 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
             int timeoutMillis = Fields.count(in);
             StrongRequest.Action action = StrongCodec.decodeAction(in);
             Fence fence = RegisterCodec.decodeFence(in);
-            return new Propose(id, epoch, key, action, fence, timeoutMillis, in.u8() != 0);
+            boolean isTraced = in.u8() != 0;
+            if (action instanceof StrongRequest.Intend intend && in.remaining() > 0 && in.u8() == 1) {
+                action = new StrongRequest.Intend(intend.intent(), intend.condition(), true);
+            }
+            return new Propose(id, epoch, key, action, fence, timeoutMillis, isTraced);
         }
     }
 

@@ -60,7 +60,7 @@ public final class StrongCodec {
                 VersionCodec.encode(out, content == null ? Tombstone.TOMBSTONE : content);
                 out.text(Objects.requireNonNullElse(id, ""));
             }
-            case StrongRequest.Intend(Intent intent, Condition condition) -> {
+            case StrongRequest.Intend(Intent intent, Condition condition, _) -> {
                 out.u8(INTEND);
                 RegisterCodec.encode(out, intent);
                 encode(out, condition);
@@ -128,7 +128,7 @@ public final class StrongCodec {
                 RegisterCodec.encode(out, state);
                 out.varint(epoch.value());
             }
-            case StrongOutcome.Found(Version version, Content content) -> {
+            case StrongOutcome.Found(Version version, Content content, _) -> {
                 out.u8(FOUND);
                 RegisterCodec.encode(out, version);
                 VersionCodec.encode(out, content);

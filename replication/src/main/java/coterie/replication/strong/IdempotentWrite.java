@@ -127,6 +127,7 @@ final class IdempotentWrite {
                 new Proposal(read, outcome -> found.ended(outcome, Map.of())),
                 remainingNanos(),
                 null,
+                (_, _) -> {},
                 () -> proposers.propose(place, read, remainingNanos(), found));
     }
 }

@@ -153,7 +153,7 @@ final class KeyProposer implements Proposer.Port {
                 new RegisterRequest.Ask(0, shard.epoch(), key, Question.Read.READ, 0),
                 reply ->
                         listener.accept(
-                                reply instanceof RegisterReply.Said(_, _, Answer.Known known)
+                                reply instanceof RegisterReply.Said(_, _, Answer.Known known, _)
                                         ? known.state()
                                         : null));
     }

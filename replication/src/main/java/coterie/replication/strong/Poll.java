@@ -7,6 +7,7 @@ import coterie.replication.message.RegisterRequest;
 import coterie.replication.message.Reply;
 import coterie.replication.register.Answer;
 import coterie.replication.register.Question;
+import coterie.replication.register.Version;
 import coterie.replication.shard.Calls;
 import coterie.replication.shard.Operation;
 import coterie.replication.shard.ShardContext;
@@ -31,6 +32,9 @@ final class Poll extends Operation implements Calls.Asker<RegisterReply.Said> {
     interface Listener {
 
         void said(NodeId from, Answer answer);
+
+        /** Precedes {@link #said} if the replica has held the version for some time. */
+        default void aged(Version version, long nanos) {}
 
         /** Some that were asked are late, or all have answered: it may ask others now. */
         default void askMore() {}
@@ -148,6 +152,9 @@ final class Poll extends Operation implements Calls.Asker<RegisterReply.Said> {
         } else if (!hasEnded()) {
             states.put(from, stateOf(reply.answer()));
             tracer().heard(from, stateOf(reply.answer()));
+            if (reply.ageNanos() > 0 && reply.answer() instanceof Answer.Known known && known.state().version() instanceof Version version) {
+                listener.aged(version, reply.ageNanos());
+            }
             listener.said(from, reply.answer());
             endIfLast();
         }

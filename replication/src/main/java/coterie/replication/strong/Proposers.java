@@ -21,6 +21,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** The proposers of one shard's strong keys, one for each key that has work, and their readers. */
@@ -74,6 +75,7 @@ final class Proposers implements KeyProposer.Owner {
             Proposal proposal,
             long timeoutNanos,
             @Nullable Trace trace,
+            ObjLongConsumer<Version> ages,
             Runnable unsettled) {
         new StrongRead(
                         shard,
@@ -83,6 +85,7 @@ final class Proposers implements KeyProposer.Owner {
                         Latencies.patienceNanos(timeoutNanos),
                         trace,
                         unsettled)
+                .tellingAges(ages)
                 .start();
     }
 

@@ -2,13 +2,16 @@ package coterie.replication.strong;
 
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.RegisterOutcome;
+import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.Trace;
+import coterie.replication.lock.LockName;
 import coterie.replication.message.RegisterReply;
 import coterie.replication.message.RegisterRequest;
 import coterie.replication.message.Reply;
 import coterie.replication.register.Outcome;
 import coterie.replication.register.Proposal;
+import coterie.replication.register.Version;
 import coterie.replication.register.Wish;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ForwardedRequests;
@@ -17,8 +20,10 @@ import coterie.replication.shard.Tracer;
 import coterie.replication.transaction.Cleanup;
 import coterie.ring.NodeId;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 
 /**
  * Carries out clients' requests for the strong keys of one shard.
@@ -37,28 +42,48 @@ final class StrongCoordinator {
     private final Cleanup cleanup;
     private final ReceiptArchive archive;
     private final ForwardedRequests forwarded;
+    private final KeyQueues queues;
 
     StrongCoordinator(ShardContext shard, Proposers proposers, Cleanup cleanup) {
         this.cleanup = cleanup;
         this.shard = shard;
         this.proposers = proposers;
         this.archive = new ReceiptArchive(shard, proposers);
+        this.queues = new KeyQueues(shard.environment(), cleanup, this::proposeHere);
         this.forwarded = new ForwardedRequests(shard.environment(), shard::happened);
     }
 
     /** Carries out a client's request. */
     void request(StrongRequest request, Consumer<RegisterOutcome> client) {
         if (request.isRead()) {
-            read(request, request.fence() == null ? LOOKS : 1, client);
+            int looks = request.fence() == null ? LOOKS : 1;
+            if (LockName.isLock(request.key())) {
+                readWithAge(request, looks, client);
+            } else {
+                read(request, looks, (_, _) -> {}, client);
+            }
         } else {
             propose(request, client);
         }
     }
 
+    private void readWithAge(StrongRequest request, int looks, Consumer<RegisterOutcome> client) {
+        Map<Version, Long> ages = new HashMap<>();
+        read(
+                request,
+                looks,
+                (version, nanos) -> ages.merge(version, nanos, Math::max),
+                outcome ->
+                        client.accept(
+                                outcome instanceof StrongOutcome.Found found
+                                        ? new StrongOutcome.Found(found.version(), found.content(), ages.getOrDefault(found.version(), 0L))
+                                        : outcome));
+    }
+
     /**
      * A round settles what the replicas cannot tell, and records a token that is new to the key.
      */
-    private void read(StrongRequest request, int looks, Consumer<RegisterOutcome> listener) {
+    private void read(StrongRequest request, int looks, ObjLongConsumer<Version> ages, Consumer<RegisterOutcome> listener) {
         if (looks == 0) {
             shard.happened(Event.STRONG_READ_PROPOSED);
             propose(request, listener);
@@ -74,16 +99,17 @@ final class StrongCoordinator {
                 proposal,
                 request.timeoutNanos(),
                 request.trace(),
+                ages,
                 () -> {
                     long left = Math.max(1, deadline - shard.environment().nanos());
-                    read(request.within(left), looks - 1, listener);
+                    read(request.within(left), looks - 1, ages, listener);
                 });
     }
 
     private void propose(StrongRequest request, Consumer<RegisterOutcome> listener) {
         Deque<NodeId> candidates = HandOver.candidates(shard, request.key());
         if (shard.self().equals(candidates.peek())) {
-            proposeHere(request, listener);
+            queues.propose(request, listener);
         } else {
             new HandOver(shard, request, candidates, listener).start();
         }
@@ -114,7 +140,7 @@ final class StrongCoordinator {
         if (shard.inFlight().admit(asker)) {
             long timeoutNanos = request.timeoutMillis() * 1_000_000L;
             Trace trace = request.isTraced() ? new Trace() : null;
-            proposeHere(
+            queues.propose(
                     new StrongRequest(
                             request.key(), request.action(), request.fence(), timeoutNanos, trace),
                     Tracer.sendingBack(

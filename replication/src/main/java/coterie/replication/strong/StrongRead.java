@@ -6,10 +6,12 @@ import coterie.replication.register.Electorate;
 import coterie.replication.register.Proposal;
 import coterie.replication.register.Question;
 import coterie.replication.register.Reading;
+import coterie.replication.register.Version;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import java.util.List;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +25,7 @@ final class StrongRead implements Poll.Listener {
     private final Reading reading;
     private final Poll poll;
     private final Runnable unsettled;
+    private ObjLongConsumer<Version> ages = (_, _) -> {};
     private List<NodeId> unasked = List.of();
 
     /**
@@ -42,6 +45,17 @@ final class StrongRead implements Poll.Listener {
         this.reading = new Reading(electorate, proposal);
         this.unsettled = unsettled;
         this.poll = new Poll(shard, own, key, patienceNanos, trace, this);
+    }
+
+    /** Tells for how long the replicas have held their versions, before the proposal is answered. */
+    StrongRead tellingAges(ObjLongConsumer<Version> listener) {
+        ages = listener;
+        return this;
+    }
+
+    @Override
+    public void aged(Version version, long nanos) {
+        ages.accept(version, nanos);
     }
 
     void start() {

@@ -1,5 +1,7 @@
 package coterie.replication.strong;
 
+import coterie.replication.lock.LockName;
+import coterie.replication.lock.Sightings;
 import coterie.replication.message.RegisterReply;
 import coterie.replication.message.RegisterRequest;
 import coterie.replication.message.Reply;
@@ -9,6 +11,7 @@ import coterie.replication.register.Answer;
 import coterie.replication.register.PartitionState;
 import coterie.replication.register.Question;
 import coterie.replication.register.State;
+import coterie.replication.register.Version;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transaction.Cleanup;
 import coterie.ring.Key;
@@ -33,6 +36,7 @@ final class StrongReplica {
 
     private final ShardContext shard;
     private final Upkeep upkeep;
+    private final Sightings locks = new Sightings();
 
     StrongReplica(ShardContext shard, Upkeep upkeep) {
         this.shard = shard;
@@ -198,6 +202,20 @@ final class StrongReplica {
             upkeep.checkOwnCell(shard.rings().partitionOf(request.key()));
             return new Reply.Refused(request.id(), request.epoch(), Reason.NOT_READY);
         }
-        return new RegisterReply.Said(request.id(), request.epoch(), answer.get());
+        long ageNanos = LockName.isLock(request.key()) ? ageOfLock(request, answer.get()) : 0;
+        return new RegisterReply.Said(request.id(), request.epoch(), answer.get(), ageNanos);
+    }
+
+    /** Notes when this replica first held a lock's version, so that any node can expire the lock. */
+    private long ageOfLock(RegisterRequest.Ask request, Answer answer) {
+        Version version =
+                switch (answer) {
+                    case Answer.Known known -> known.state().version();
+                    case Answer.Voted _ when request.question() instanceof Question.Accept accept ->
+                            accept.state().version();
+                    default -> null;
+                };
+        long now = shard.environment().nanos();
+        return version == null ? 0 : now - locks.seen(request.key(), version, now);
     }
 }

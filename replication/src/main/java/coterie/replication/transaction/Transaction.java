@@ -69,6 +69,7 @@ final class Transaction {
         this.listener = listener;
         this.recordKey = new RecordKey(task, request.id());
         this.intents = new Intents(task);
+        this.isPatient = request.parts().size() == 1;
         this.digest = TransactionRecord.digestOf(request);
     }
 
@@ -126,7 +127,7 @@ final class Transaction {
         Runnable again = () -> hold(open, part, missed, over);
         task.ask(
                 key,
-                new StrongRequest.Intend(intent, part.condition()),
+                new StrongRequest.Intend(intent, part.condition(), isPatient),
                 request.fence(),
                 outcome -> {
                     Runnable miss =

@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.replication.Troupe;
 import coterie.replication.api.Failure;
 import coterie.replication.api.SnapshotOutcome;
+import coterie.replication.api.StrongKeys;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.TransactionOutcome;
@@ -34,6 +35,7 @@ import coterie.storage.version.Tombstone;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -367,5 +369,32 @@ class TransactionsTest {
 
         assertThat(transact("n2", "other", put("b", "1"))).isEqualTo(Failure.StorageFull.FULL);
         change(troupe, "n2", "a", null);
+    }
+
+    @Test
+    void requestsForAHotKeyAreServedInTheirOrderOfArrival() {
+        List<Integer> served = new ArrayList<>();
+        List<Object> outcomes = new ArrayList<>();
+        int requests = 60;
+        for (int i = 0; i < requests; i++) {
+            int number = i;
+            Consumer<Object> note =
+                    outcome -> {
+                        served.add(number);
+                        outcomes.add(outcome);
+                    };
+            StrongKeys node = troupe.node(ALL.get(i % 3)).strongKeys();
+            if (i % 10 == 9) {
+                node.strong(new StrongRequest(key("hot"), StrongTroupe.write("" + i, null), null, TIMEOUT_NANOS), note::accept);
+            } else {
+                node.transact(new TransactionRequest("t" + i, List.of(put("hot", "" + i)), null, TIMEOUT_NANOS), note::accept);
+            }
+            troupe.pass(4);
+        }
+        troupe.pass(5_000);
+
+        assertThat(outcomes).hasSize(requests).noneMatch(Failure.class::isInstance);
+        // A request reaches the proposer a few milliseconds earlier or later, by its kind and node.
+        assertThat(IntStream.range(0, requests)).allMatch(place -> Math.abs(served.get(place) - place) <= 6);
     }
 }
