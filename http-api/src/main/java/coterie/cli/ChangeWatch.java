@@ -55,7 +55,12 @@ final class ChangeWatch {
         if (isTerminal && !lastSaid.isEmpty()) {
             out.println();
         }
-        boolean undone = !isCancelling && (seenCancelled || !isDone(cluster));
+        JsonNode last = cluster;
+        boolean undone =
+                !isCancelling
+                        && (seenCancelled
+                                || !PlanText.parts(change).stream()
+                                        .allMatch(part -> isDone(part, last)));
         out.println(
                 PlanText.change(change)
                         + (isCancelling || undone ? ": undone" : ": done")
@@ -71,7 +76,7 @@ final class ChangeWatch {
     }
 
     /** Whether the members are as they were to be. */
-    private boolean isDone(JsonNode cluster) {
+    private static boolean isDone(JsonNode change, JsonNode cluster) {
         JsonNode member = null;
         for (JsonNode candidate : cluster.path("members")) {
             if (candidate.path("id").equals(change.path("member"))) {

@@ -1,5 +1,6 @@
 package coterie.cli;
 
+import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -7,15 +8,18 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "leave",
         description = {
-            "Removes a running member after it hands over its data.",
+            "Removes running members after they hand over their data.",
             "The member transfers its partitions to the others, and its process then exits with status 0."
         },
         footer = "coterie leave n4 --wait",
         mixinStandardHelpOptions = true)
 final class LeaveCommand extends ChangeCommand {
 
-    @Parameters(index = "0", paramLabel = "ID", description = "the id of the member")
-    private String id = "";
+    @Parameters(
+            arity = "1..*",
+            paramLabel = "ID",
+            description = "the members, which change together")
+    private List<String> ids = List.of();
 
     @Option(
             names = "--force",
@@ -24,6 +28,6 @@ final class LeaveCommand extends ChangeCommand {
 
     @Override
     Wish wish() {
-        return Wish.post(id, "leave", force);
+        return Wish.post(String.join(",", ids), "leave", force);
     }
 }

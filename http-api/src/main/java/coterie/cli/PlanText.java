@@ -55,6 +55,15 @@ final class PlanText {
 
     /** What was asked for, such as {@code replace n2 by n5}. */
     static String change(JsonNode change) {
+        return String.join(", ", parts(change).stream().map(PlanText::part).toList());
+    }
+
+    /** What the change does to each member that it names. */
+    static List<JsonNode> parts(JsonNode change) {
+        return change.has("parts") ? change.get("parts").valueStream().toList() : List.of(change);
+    }
+
+    private static String part(JsonNode change) {
         String text = change.path("kind").asText() + " " + change.path("member").asText();
         return switch (change.path("kind").asText()) {
             case "replace" -> text + " by " + change.path("by").asText();

@@ -36,8 +36,8 @@ import picocli.CommandLine.Spec;
             "       coterie recover --data DIR --with FILE --with FILE …",
             "     It prints the state of each node and the plan.",
             "  4. Run the same command with --confirm CLUSTER-ID.",
-            "  5. Start the surviving nodes. Start all lost nodes except one with empty",
-            "     data directories and --join. Remove the last one: coterie remove ID.",
+            "  5. Start the surviving nodes. Remove the lost nodes together: coterie remove ID...",
+            "     Or start them with empty data directories and --join.",
             ""
         },
         footer = "coterie recover --data /var/lib/coterie --export n1.state",
@@ -162,16 +162,8 @@ final class RecoverCommand implements Subcommand {
         lines.add(
                 "Start these nodes, then the other survivors. Any node that returns later follows"
                         + " them.");
-        // No change can end while it waits for a second member that is lost.
-        if (plan.absent().size() > 1) {
-            lines.add(
-                    "Then start the lost nodes except "
-                            + plan.absent().first()
-                            + " with empty data directories, their old ids and peer addresses, and"
-                            + " --join.");
-        }
         if (!plan.absent().isEmpty()) {
-            lines.add("Then remove: coterie remove " + plan.absent().first() + " --wait");
+            lines.add("Then remove: coterie remove " + names(plan.absent()) + " --wait");
         }
         return lines;
     }

@@ -1,5 +1,6 @@
 package coterie.cli;
 
+import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -7,16 +8,19 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "remove",
         description = {
-            "Removes a dead member from the cluster.",
+            "Removes dead members from the cluster.",
             "The other members rebuild its partitions from the remaining replicas. Values that only"
                     + " this member stored are lost. Its id cannot be reused."
         },
-        footer = "coterie remove n4 --wait",
+        footer = "coterie remove n4 n5 --wait",
         mixinStandardHelpOptions = true)
 final class RemoveCommand extends ChangeCommand {
 
-    @Parameters(index = "0", paramLabel = "ID", description = "the id of the member")
-    private String id = "";
+    @Parameters(
+            arity = "1..*",
+            paramLabel = "ID",
+            description = "the members, which change together")
+    private List<String> ids = List.of();
 
     @Option(
             names = "--force",
@@ -27,6 +31,6 @@ final class RemoveCommand extends ChangeCommand {
 
     @Override
     Wish wish() {
-        return Wish.post(id, "remove", force);
+        return Wish.post(String.join(",", ids), "remove", force);
     }
 }

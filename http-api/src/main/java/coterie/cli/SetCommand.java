@@ -1,6 +1,7 @@
 package coterie.cli;
 
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -12,7 +13,7 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "set",
-        description = "Changes a member's weight, its zone, or both.",
+        description = "Changes the weight of members, their zone, or both.",
         footer = "coterie set n2 --weight 2 --dry-run",
         mixinStandardHelpOptions = true)
 final class SetCommand extends ChangeCommand {
@@ -21,8 +22,11 @@ final class SetCommand extends ChangeCommand {
     @SuppressWarnings("NullAway.Init") // picocli sets it
     private CommandSpec command;
 
-    @Parameters(index = "0", paramLabel = "ID", description = "the id of the member")
-    private String id = "";
+    @Parameters(
+            arity = "1..*",
+            paramLabel = "ID",
+            description = "the members, which change together")
+    private List<String> ids = List.of();
 
     @Option(
             names = "--weight",
@@ -51,6 +55,6 @@ final class SetCommand extends ChangeCommand {
         if (zone != null) {
             body.put("zone", zone);
         }
-        return new Wish("PATCH", Wish.path(id), false, body);
+        return new Wish("PATCH", Wish.path(String.join(",", ids)), false, body);
     }
 }

@@ -29,7 +29,11 @@ final class TrustCommand implements Subcommand {
     public Integer call() {
         String path = ChangeCommand.Wish.path(id) + "/trust";
         JsonNode awaited =
-                KeyPages.parse(client.client().request("POST", path, Map.of(), new byte[0]).successful().body())
+                KeyPages.parse(
+                                client.client()
+                                        .request("POST", path, Map.of(), new byte[0])
+                                        .successful()
+                                        .body())
                         .path("awaited");
         try (Console console = new Console()) {
             console.line(id + (awaited.isEmpty() ? " was not waiting" : " no longer waits"));

@@ -144,8 +144,8 @@ public enum Setting {
             "ring.lease",
             Topic.FAILURES,
             "10s",
-            "how long an isolated member continues to serve strict requests; must be equal on all"
-                    + " nodes, so stop them all to change it"),
+            "how long an isolated member continues to serve strict requests; "
+                    + "the value of the metadata leader applies to the whole cluster"),
     CONSENSUS_VOTERS(
             "consensus.voters",
             Topic.MEMBERSHIP,

@@ -63,7 +63,8 @@ public final class MemberReports {
         T read(String text) throws JsonProcessingException {
             JsonNode report = JSON.readTree(text);
             if (report instanceof ObjectNode fields) {
-                addedFields.forEach((field, value) -> fields.putIfAbsent(field, JSON.valueToTree(value)));
+                addedFields.forEach(
+                        (field, value) -> fields.putIfAbsent(field, JSON.valueToTree(value)));
             }
             return JSON.treeToValue(report, type);
         }
@@ -174,9 +175,7 @@ public final class MemberReports {
         try {
             return new Answer<>(
                     report.state(),
-                    report.state() == ReplicaState.OK
-                            ? topic.read(report.text())
-                            : null);
+                    report.state() == ReplicaState.OK ? topic.read(report.text()) : null);
         } catch (JsonProcessingException _) {
             return new Answer<>(ReplicaState.FAILED, null);
         }

@@ -28,7 +28,8 @@ public record SafetyReport(
         List<String> awaitedMembers) {
 
     public static final MemberReports.Topic<SafetyReport> TOPIC =
-            new MemberReports.Topic<>("safety", SafetyReport.class, Map.of("awaitedMembers", List.of()));
+            new MemberReports.Topic<>(
+                    "safety", SafetyReport.class, Map.of("awaitedMembers", List.of()));
 
     /** The writes that it keeps for another member. */
     public record Hints(String target, long hints, long bytes, long oldestAgeSeconds) {}

@@ -40,10 +40,7 @@ final class KeyPath {
         return Key.of(bucket, key);
     }
 
-    /**
-     * The bucket that a path like {@code /v1/WORD/NAME} or {@code /v1/WORD/NAME/KEY} is
-     * about.
-     */
+    /** The bucket that a path like {@code /v1/WORD/NAME} or {@code /v1/WORD/NAME/KEY} is about. */
     static String subject(String path) {
         int start = bucketStart(path);
         int slash = path.indexOf('/', start);

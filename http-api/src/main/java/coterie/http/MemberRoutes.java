@@ -13,10 +13,12 @@ import coterie.ring.RingChange;
 import coterie.ring.Undertaking;
 import coterie.ring.Verdict;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -108,41 +110,65 @@ final class MemberRoutes {
 
     /** Has a standby take a member's place. */
     void replace(HttpExchange exchange, RequestTarget target) {
+        member(target.path(), target.path().lastIndexOf('/'));
         change(exchange, target, (id, body, force) -> replacement(id, Json.object(body), force));
     }
 
     private void change(HttpExchange exchange, RequestTarget target, Wish wish) {
-        NodeId id = member(target.path(), target.path().lastIndexOf('/'));
+        List<NodeId> ids = members(target.path(), target.path().lastIndexOf('/'));
         Manner manner = Manner.of(exchange, target, Set.of("force", "dryRun"));
         BodyReader.read(
                 exchange,
                 MAX_BODY_BYTES,
                 body -> {
-                    RingChange change = wish.of(id, body, manner.force());
+                    RingChange change =
+                            RingChange.of(
+                                    ids.stream()
+                                            .map(id -> wish.of(id, body, manner.force()))
+                                            .toList());
+                    requireSupport(ids, change.givesUpDeparting() ? ids : List.of());
                     begin(exchange, new Command.Begin(change, null), _ -> change, manner);
                 });
     }
 
     /** Gives a member another weight or zone. What is not named stays as the members agreed. */
     void patch(HttpExchange exchange, RequestTarget target) {
-        NodeId id = member(target.path(), target.path().length());
+        List<NodeId> ids = members(target.path(), target.path().length());
         Manner manner = Manner.of(exchange, target, Set.of("dryRun"));
         BodyReader.read(
                 exchange,
                 MAX_BODY_BYTES,
-                body ->
-                        begin(
-                                exchange,
-                                MemberPatch.of(Json.object(body)).of(id),
-                                after -> reshaped(after.membership(), id),
-                                manner));
+                body -> {
+                    List<Command.SetMember> each =
+                            ids.stream().map(MemberPatch.of(Json.object(body))::of).toList();
+                    requireSupport(ids, List.of());
+                    begin(
+                            exchange,
+                            each.size() == 1 ? each.getFirst() : new Command.SetMembers(each),
+                            after -> reshaped(after.membership(), ids),
+                            manner);
+                });
+    }
+
+    private void requireSupport(List<NodeId> ids, List<NodeId> dead) {
+        if (ids.size() > 1 && !proposals.mayUseNewestFormat(dead)) {
+            throw new RequestRefused(
+                    Problem.notReady(
+                            "a change of several members requires every remaining member to be"
+                                    + " reachable and to run this version without upgrade.hold"));
+        }
     }
 
     /** What the wish came to where it was granted. */
-    private static RingChange reshaped(Membership after, NodeId id) {
+    private static RingChange reshaped(Membership after, List<NodeId> ids) {
         Undertaking begun = after.undertaking();
         return begun == null
-                ? new RingChange.Reshape(after.ring().member(id).orElseThrow())
+                ? RingChange.of(
+                        ids.stream()
+                                .<RingChange>map(id ->
+                                        new RingChange.Reshape(
+                                                after.ring().member(id).orElseThrow()))
+                                .toList())
                 : begun.change();
     }
 
@@ -202,17 +228,31 @@ final class MemberRoutes {
                 MAX_BODY_BYTES,
                 body -> {
                     refuseBody(body, "trust");
-                    List<String> awaited = cluster.awaitedMembers().stream().map(NodeId::value).toList();
+                    List<String> awaited =
+                            cluster.awaitedMembers().stream().map(NodeId::value).toList();
                     cluster.trustDirectory();
                     exchange.json(202, Map.of("awaited", awaited));
                 });
     }
 
     private static NodeId member(String path, int end) {
-        String name =
+        List<NodeId> ids = members(path, end);
+        if (ids.size() > 1) {
+            throw RequestRefused.badRequest("the path names " + ids + ", but must name one member");
+        }
+        return ids.getFirst();
+    }
+
+    /** The ids in the path, which commas separate. */
+    private static List<NodeId> members(String path, int end) {
+        String names =
                 new String(
                         PercentText.decodeTarget(path, PREFIX.length(), end, "the member"),
                         StandardCharsets.UTF_8);
+        return Stream.of(names.split(",", -1)).map(MemberRoutes::id).distinct().toList();
+    }
+
+    private static NodeId id(String name) {
         try {
             return new NodeId(name);
         } catch (IllegalArgumentException e) {

@@ -75,6 +75,11 @@ final class Proposals {
         }
     }
 
+    /** See {@link ClusterChanges#mayUseNewestFormat}. */
+    boolean mayUseNewestFormat(List<NodeId> dead) {
+        return changes.mayUseNewestFormat(dead);
+    }
+
     private void answer(
             HttpExchange exchange,
             Decision decision,

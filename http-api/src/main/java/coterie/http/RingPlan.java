@@ -55,6 +55,14 @@ final class RingPlan {
                 document.put("weight", reshape.member().weight());
                 document.put("zone", reshape.member().zone());
             }
+            case RingChange.Several(List<RingChange> parts) -> {
+                document.putAll(of(parts.getFirst()));
+                document.put(
+                        "member",
+                        String.join(
+                                ",", parts.stream().map(part -> part.subject().value()).toList()));
+                document.put("parts", parts.stream().map(RingPlan::of).toList());
+            }
         }
         return document;
     }

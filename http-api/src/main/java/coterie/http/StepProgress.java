@@ -67,7 +67,7 @@ record StepProgress(
         if (underWay.isCancelled()) {
             return needs;
         }
-        NodeId departing = underWay.change().departing();
+        List<NodeId> departing = underWay.change().departing();
         boolean isGivenUp = underWay.change().givesUpDeparting();
         switch (underWay.step()) {
             case BEGIN -> {
@@ -76,13 +76,13 @@ record StepProgress(
                             .forEach(source -> needs.putIfAbsent(source, Need.COMPARE));
                     needs.put(arrival.node(), Need.COPY);
                 }
-                if (departing != null && isGivenUp) {
-                    needs.remove(departing);
+                if (isGivenUp) {
+                    departing.forEach(needs::remove);
                 }
             }
             case SWITCH -> {
-                if (departing != null && !isGivenUp) {
-                    needs.put(departing, Need.HAND_OVER);
+                if (!isGivenUp) {
+                    departing.forEach(member -> needs.put(member, Need.HAND_OVER));
                 }
             }
         }

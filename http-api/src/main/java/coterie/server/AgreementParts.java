@@ -27,6 +27,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
@@ -146,9 +147,17 @@ final class AgreementParts implements AgreementListener {
 
     @Override
     public void agreed(AgreedState state) {
+        boolean isNewest = AgreedCodec.formatOf(state) == AgreedCodec.NEWEST_STATE_FORMAT;
+        if (isNewest) {
+            transport.useNewestFormat();
+        }
         if (AgreedCodec.formatOf(state) > AgreedCodec.STATE_FORMAT) {
             try {
-                storage.finishUpgrade();
+                if (isNewest) {
+                    storage.useNewestFormat();
+                } else {
+                    storage.finishUpgrade();
+                }
             } catch (IOException e) {
                 // The other members refuse an older program in any case.
                 LOG.warn(
@@ -235,6 +244,15 @@ final class AgreementParts implements AgreementListener {
 
     private void identifyLater() {
         loop.environment().after(RELOCATE_PAUSE.toNanos(), this::identify);
+    }
+
+    @Override
+    public boolean allSupportNewestFormat(List<NodeId> dead) {
+        return !holdsUpgrade
+                && transport.peers().stream()
+                        .allMatch(peer ->
+                                peer.knowsNewestFormat()
+                                        || (dead.contains(peer.id()) && !peer.connected()));
     }
 
     @Override

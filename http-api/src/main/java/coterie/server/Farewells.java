@@ -97,7 +97,7 @@ final class Farewells implements PeerListener {
         return change != null
                 && change.step() == Undertaking.Step.SWITCH
                 && !change.isCancelled()
-                && node.self().equals(change.change().departing())
+                && change.change().departing().contains(node.self())
                 && !change.change().givesUpDeparting();
     }
 

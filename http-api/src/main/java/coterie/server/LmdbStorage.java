@@ -114,7 +114,8 @@ final class LmdbStorage implements Storage {
             return folder.fileIdentity();
         } catch (IOException e) {
             throw new StartException(
-                    "data directory " + folder.path() + " cannot be used: " + FileProblem.reason(e), e);
+                    "data directory " + folder.path() + " cannot be used: " + FileProblem.reason(e),
+                    e);
         }
     }
 
@@ -153,6 +154,11 @@ final class LmdbStorage implements Storage {
     @Override
     public void finishUpgrade() throws IOException {
         folder.finishUpgrade();
+    }
+
+    @Override
+    public void useNewestFormat() throws IOException {
+        folder.useNewestFormat();
     }
 
     @Override

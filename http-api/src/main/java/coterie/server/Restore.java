@@ -158,7 +158,8 @@ public final class Restore {
                                 was.buckets(),
                                 id,
                                 was.strong(),
-                                was.credentials())
+                                was.credentials(),
+                                was.lease())
                         .apply(new Command.GoOn(epoch))
                         .state();
         write(

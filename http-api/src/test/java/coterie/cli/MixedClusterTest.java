@@ -1,6 +1,7 @@
 package coterie.cli;
 
 import static coterie.cli.ProcessCluster.await;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -97,10 +98,15 @@ class MixedClusterTest {
                 restart(cluster, load, 1, null);
                 restart(cluster, load, 1, released);
                 assertAllIsReadFromAll(cluster, 0, 1, 2, 3);
+                assertThat(Ended.of("set", "n1", "n2", "--weight=2", "--url", cluster.url(0)).err())
+                        .contains("not-ready", "every remaining member");
 
                 restart(cluster, load, 2, null);
                 restart(cluster, load, 1, null);
                 assertThat(version(cluster, 1)).isEqualTo(version(cluster, 3));
+                assertThat(cluster.client(1).get("/metrics").body())
+                        .asString(UTF_8)
+                        .contains("event=\"folder-rolled-back\"} 0");
                 assertAllIsReadFromAll(cluster, 0, 1, 2, 3);
                 System.out.println(load.assertGood());
             }

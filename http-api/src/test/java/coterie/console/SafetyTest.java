@@ -164,17 +164,33 @@ class SafetyTest {
     @Test
     void aCopiedDirectoryNamesTheMembersThatItWaitsFor() {
         SafetyReport waiting =
-                new SafetyReport(true, false, Set.of(), 0, List.of(), Map.of(), Map.of(), AntiEntropyStatus.NONE, StrongStatus.NONE, List.of("n2"));
+                new SafetyReport(
+                        true,
+                        false,
+                        Set.of(),
+                        0,
+                        List.of(),
+                        Map.of(),
+                        Map.of(),
+                        AntiEntropyStatus.NONE,
+                        StrongStatus.NONE,
+                        List.of("n2"));
         NodeId self = new NodeId("n1");
 
         Safety safety =
                 Safety.of(
                         Ring.founding(List.of(Member.of(self)), 4),
                         new TreeSet<>(Set.of(1)),
-                        new TreeMap<>(Map.of(self, new MemberReports.Answer<>(ReplicaState.OK, waiting))));
+                        new TreeMap<>(
+                                Map.of(
+                                        self,
+                                        new MemberReports.Answer<>(ReplicaState.OK, waiting))));
 
         assertThat(safety.reasons())
-                .anyMatch(reason -> reason.text().startsWith("n1 runs on a copied data directory, and waits for n2 "));
+                .anyMatch(reason ->
+                        reason.text()
+                                .startsWith(
+                                        "n1 runs on a copied data directory, and waits for n2 "));
     }
 
     @Test

@@ -65,7 +65,10 @@ class ClientLimitsTest {
                 assertThat(second.request("GET", "/v1/node").status()).isEqualTo(200);
                 try (RawClient third = from(api, 3)) {
                     assertProblem(
-                            third.request("GET", "/v1/node"), 429, "overloaded", "the node has reached its limit");
+                            third.request("GET", "/v1/node"),
+                            429,
+                            "overloaded",
+                            "the node has reached its limit");
                 }
             }
             first.reset();
@@ -81,7 +84,8 @@ class ClientLimitsTest {
                 RawClient other = from(api, 2)) {
             slow.send(PUT + "Content-Length: 9\r\n\r\nhalf");
             await(api, "held.bytes", bytes -> bytes == 9);
-            assertProblem(api.request("GET", "/v1/node"), 429, "overloaded", "its limit of requests");
+            assertProblem(
+                    api.request("GET", "/v1/node"), 429, "overloaded", "its limit of requests");
             assertThat(other.request("GET", "/v1/node").status()).isEqualTo(200);
 
             slow.endOutput();

@@ -44,6 +44,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class FakeStore implements KeyValueStore, ClusterView, ClusterChanges {
 
+    /** The members that run the previous release. */
+    volatile List<NodeId> oldMembers = List.of();
+
     static final NodeId N1 = new NodeId("n1");
 
     private final TreeMap<Key, StoredRecord> records = new TreeMap<>();
@@ -209,6 +212,11 @@ final class FakeStore implements KeyValueStore, ClusterView, ClusterChanges {
         Decision next = nextDecision;
         Decision decision = next == null ? decide(command) : next;
         elsewhere(() -> listener.accept(decision));
+    }
+
+    @Override
+    public boolean mayUseNewestFormat(List<NodeId> dead) {
+        return dead.containsAll(oldMembers);
     }
 
     /** As a cluster of which every member answers would. */

@@ -166,7 +166,8 @@ class LockRoutesTest {
 
         assertThat(api.request("GET", encoded).text())
                 .isEqualTo("{\"owner\":\"ann\",\"token\":1,\"ttl\":\"1m\"}");
-        assertThat(api.put("/v1/strong/b/k", "v", "Coterie-Fence: jobs/nightly:1=1").status()).isEqualTo(204);
+        assertThat(api.put("/v1/strong/b/k", "v", "Coterie-Fence: jobs/nightly:1=1").status())
+                .isEqualTo(204);
         api.request("DELETE", encoded + "?token=1");
         assertThat(api.request("GET", plain).status()).isEqualTo(404);
     }

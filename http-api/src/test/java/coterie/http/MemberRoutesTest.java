@@ -315,4 +315,39 @@ class MemberRoutesTest {
         assertProblem(post(N2 + "/leave"), 503, "not-ready", "draining");
         assertProblem(post("/v1/cluster/cancel"), 503, "not-ready", "draining");
     }
+
+    @Test
+    void severalMembersChangeTogether() {
+        String both = "/v1/cluster/members/n2,n3";
+        assertProblem(post(both + "/leave"), 409, "conflict", "without n2, n3 there are 2 members");
+        assertProblem(post(both + "/remove"), 409, "conflict", "n2 is reachable");
+        assertProblem(post(both + ",n9/leave?force=true"), 404, "not-found", "n9");
+        assertProblem(
+                api.send("POST", both + "/replace", "{\"by\":\"n4\"}"),
+                400,
+                "bad-request",
+                "one member");
+
+        JsonNode plan = api.send("PATCH", both, "{\"weight\":3}").json();
+
+        assertThat(plan.at("/change/member").asText()).isEqualTo("n2,n3");
+        assertThat(cluster().at("/change/parts").findValuesAsText("weight"))
+                .containsExactly("3", "3");
+    }
+
+    @Test
+    void severalMembersChangeOnlyIfEveryRemainingMemberSupportsIt() {
+        api.store.oldMembers = List.of(new NodeId("n3"));
+
+        assertProblem(post(N2 + ",n4/remove?force=true"), 503, "not-ready", "upgrade.hold");
+        assertProblem(
+                api.send("PATCH", N2 + ",n3", "{\"weight\":3}"), 503, "not-ready", "upgrade.hold");
+        assertThat(post(N2 + ",n3/remove?force=true").status()).isEqualTo(202);
+    }
+
+    @Test
+    void onlyTheMemberItselfCanBeToldToTrustItsDirectory() {
+        assertProblem(post(N2 + "/trust"), 409, "conflict", "send the request to n2");
+        assertThat(post("/v1/cluster/members/n1/trust").text()).isEqualTo("{\"awaited\":[]}");
+    }
 }

@@ -73,6 +73,7 @@ final class OpenApi {
                     entry.getKey()
                             .replace(".", "\\.")
                             .replace("{key}", "(?s:.*)")
+                            .replace("{name}", "(?s:.+)")
                             .replaceAll("\\{\\w+}", "[^/]*");
             if (path.matches(pattern)) {
                 return entry.getValue().get(method.toLowerCase(Locale.ROOT));

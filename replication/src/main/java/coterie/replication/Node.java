@@ -144,6 +144,11 @@ public final class Node
     }
 
     @Override
+    public boolean mayUseNewestFormat(List<NodeId> dead) {
+        return roles.mayUseNewestFormat(dead);
+    }
+
+    @Override
     public AgreementView agreement() {
         return roles.agreement();
     }

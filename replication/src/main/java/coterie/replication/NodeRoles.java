@@ -210,4 +210,8 @@ final class NodeRoles {
     void trustDirectory() {
         tell(guard, RollbackGuard::trust);
     }
+
+    boolean mayUseNewestFormat(List<NodeId> dead) {
+        return agreement == null || agreement.mayUseNewestFormat(dead);
+    }
 }

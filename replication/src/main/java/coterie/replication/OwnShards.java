@@ -79,7 +79,8 @@ final class OwnShards implements RingPort, RollbackPort {
 
     @Override
     public long recoveredPosition() {
-        List<StorageEngine> engines = shards.stream().map(shard -> shard.context().engine()).toList();
+        List<StorageEngine> engines =
+                shards.stream().map(shard -> shard.context().engine()).toList();
         return engines.stream().anyMatch(StorageEngine::startedEmpty)
                 ? Long.MAX_VALUE
                 : engines.stream().mapToLong(StorageEngine::recoveredPosition).sum();

@@ -80,6 +80,7 @@ public final class Stage {
     private Distortion distortion = message -> message;
     private Predicate<String> heard = _ -> true;
     private long twoIsLateNanos;
+    private boolean isCongested;
     private Actors one;
     private Actors two;
 
@@ -299,6 +300,11 @@ public final class Stage {
         return node.equals(ONE) ? one : two;
     }
 
+    /** Sets whether the queues for all peers are full. */
+    public void congest(boolean isSo) {
+        isCongested = isSo;
+    }
+
     private final class World implements Environment {
         private final NodeId self;
         private final RandomGenerator random;
@@ -321,6 +327,11 @@ public final class Stage {
         @Override
         public RandomGenerator random() {
             return random;
+        }
+
+        @Override
+        public boolean isCongested(NodeId peer) {
+            return isCongested;
         }
 
         @Override

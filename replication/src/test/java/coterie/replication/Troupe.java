@@ -116,7 +116,11 @@ public final class Troupe {
                             settings,
                             List.of(new ShardParts(mailbox, this, shard.engine(), events::add)),
                             null,
-                            new Memory(random.nextLong(), livesOf(self), identities.getOrDefault(self, 1L), this::save));
+                            new Memory(
+                                    random.nextLong(),
+                                    livesOf(self),
+                                    identities.getOrDefault(self, 1L),
+                                    this::save));
         }
 
         private void save(byte[] state, Runnable durable) {

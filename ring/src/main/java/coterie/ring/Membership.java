@@ -5,6 +5,7 @@ import coterie.ring.Verdict.Accepted;
 import coterie.ring.Verdict.Reason;
 import coterie.ring.Verdict.Rejected;
 import java.util.Collections;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -76,8 +77,7 @@ public record Membership(
                     states.putIfAbsent(member.id(), MemberState.STANDBY);
                 }
             }
-            NodeId departing = change.change().departing();
-            if (departing != null) {
+            for (NodeId departing : change.change().departing()) {
                 boolean givenUp = change.change().givesUpDeparting();
                 states.put(departing, givenUp ? MemberState.REMOVED : MemberState.LEAVING);
             }
@@ -119,7 +119,7 @@ public record Membership(
 
     /** Whether a living member goes. It may keep hints though it holds no partition. */
     private static boolean handsOver(RingChange change) {
-        return change.departing() != null && !change.givesUpDeparting();
+        return !change.departing().isEmpty() && !change.givesUpDeparting();
     }
 
     /**
@@ -194,19 +194,18 @@ public record Membership(
 
     /** The change is undone: the old ring is settled, and whoever was to join is gone. */
     private Membership abandoned() {
-        return ended(ring, newcomer(), required().next());
+        NodeId newcomer = newcomer();
+        return ended(ring, newcomer == null ? List.of() : List.of(newcomer), required().next());
     }
 
-    private Membership ended(Ring settled, @Nullable NodeId gone, Ring given) {
+    private Membership ended(Ring settled, List<NodeId> gone, Ring given) {
         Epoch at = epoch.next();
         TreeSet<NodeId> goneEver = new TreeSet<>(former);
         TreeMap<NodeId, Epoch> toDrop = new TreeMap<>(dropping);
         for (NodeId node : Departure.nodes(given, settled)) {
             toDrop.put(node, at);
         }
-        if (gone != null) {
-            goneEver.add(gone);
-        }
+        goneEver.addAll(gone);
         toDrop.keySet().removeAll(goneEver);
         return new Membership(at, settled.at(at), null, goneEver, toDrop);
     }

@@ -2,7 +2,6 @@ package coterie.ring;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** What an operator may ask of the members. The cluster agrees on it before anything moves. */
 public sealed interface RingChange {
@@ -59,41 +58,83 @@ public sealed interface RingChange {
         }
     }
 
-    /** The member that goes with this change, or null if none does. */
-    default @Nullable NodeId departing() {
+    /**
+     * Several members leave, are removed or are reshaped in one change, so that none waits for
+     * another and data moves only once.
+     *
+     * @param parts two or more of one kind, for different members
+     */
+    record Several(List<RingChange> parts) implements RingChange {
+
+        /**
+         * @throws IllegalArgumentException naming the rule that the parts break
+         */
+        public Several {
+            parts = List.copyOf(parts);
+            if (parts.size() < 2
+                    || parts.stream().map(RingChange::getClass).distinct().count() > 1
+                    || !(parts.getFirst() instanceof Leave
+                            || parts.getFirst() instanceof Remove
+                            || parts.getFirst() instanceof Reshape)) {
+                throw new IllegalArgumentException("these changes cannot be combined: " + parts);
+            }
+            if (parts.stream().map(RingChange::subject).distinct().count() < parts.size()) {
+                throw new IllegalArgumentException("a member is named twice");
+            }
+        }
+
+        @Override
+        public NodeId subject() {
+            return parts.getFirst().subject();
+        }
+    }
+
+    /** The one change that consists of these. */
+    static RingChange of(List<RingChange> parts) {
+        return parts.size() == 1 ? parts.getFirst() : new Several(parts);
+    }
+
+    /** What it does to each member that it names. */
+    default List<RingChange> parts() {
+        return List.of(this);
+    }
+
+    /** The members that go with this change. */
+    default List<NodeId> departing() {
         return switch (this) {
-            case Leave leave -> leave.subject();
-            case Remove remove -> remove.subject();
-            case Replace replace -> replace.replaced();
-            case Join _, Reshape _ -> null;
+            case Leave leave -> List.of(leave.subject());
+            case Remove remove -> List.of(remove.subject());
+            case Replace replace -> List.of(replace.replaced());
+            case Join _, Reshape _ -> List.of();
+            case Several several ->
+                    several.parts().stream().flatMap(part -> part.departing().stream()).toList();
         };
     }
 
-    /** Whether the member that goes is given up, so that nobody waits for it. */
+    /** Whether the members that go are given up, so that nobody waits for them. */
     default boolean givesUpDeparting() {
         return switch (this) {
             case Remove _ -> true;
             case Replace replace -> replace.isDead();
             case Join _, Leave _, Reshape _ -> false;
+            case Several several -> several.parts().getFirst().givesUpDeparting();
         };
     }
 
-    /** The ring that it makes of the one before; the change must be fit for that ring. */
+    /** The ring that it makes of the one before; the change must be valid for that ring. */
     default Ring appliedTo(Ring ring) {
+        if (this instanceof Replace replace) {
+            return ring.replacing(replace.replaced(), replace.by());
+        }
         List<Member> members = new ArrayList<>(ring.members());
-        members.removeIf(
-                member -> member.id().equals(subject()) || member.id().equals(departing()));
-        return switch (this) {
-            case Join join -> {
+        for (RingChange part : parts()) {
+            members.removeIf(member -> member.id().equals(part.subject()));
+            if (part instanceof Join join) {
                 members.add(join.member());
-                yield ring.next(members);
-            }
-            case Reshape reshape -> {
+            } else if (part instanceof Reshape reshape) {
                 members.add(reshape.member());
-                yield ring.next(members);
             }
-            case Leave _, Remove _ -> ring.next(members);
-            case Replace replace -> ring.replacing(replace.replaced(), replace.by());
-        };
+        }
+        return ring.next(members);
     }
 }

@@ -2,6 +2,8 @@ package coterie.ring;
 
 import coterie.ring.Verdict.Reason;
 import coterie.ring.Verdict.Rejected;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Which wishes to change the members are granted. */
@@ -32,10 +34,12 @@ final class RingChangeRules {
         RingChangeRules rules = new RingChangeRules(membership, largestN);
         return switch (change) {
             case RingChange.Join join -> rules.isNew(join.member().id());
-            case RingChange.Leave leave -> rules.mayGo(leave.subject(), leave.force(), FORCE);
-            case RingChange.Remove remove -> rules.mayGo(remove.subject(), remove.force(), FORCE);
             case RingChange.Replace replace -> rules.mayReplace(replace);
-            case RingChange.Reshape reshape -> rules.mayReshape(reshape.member());
+            case RingChange.Leave _,
+                    RingChange.Remove _,
+                    RingChange.Reshape _,
+                    RingChange.Several _ ->
+                    rules.leavesEnough(change.parts());
         };
     }
 
@@ -49,28 +53,41 @@ final class RingChangeRules {
         return null;
     }
 
-    private @Nullable Rejected mayGo(NodeId id, boolean force, String wayOut) {
-        Member member = membership.ring().member(id).orElse(null);
-        if (member == null) {
-            return unknown(id);
+    /** Whether enough members keep partitions after these leave, are removed or are reshaped. */
+    private @Nullable Rejected leavesEnough(List<RingChange> parts) {
+        List<String> going = new ArrayList<>();
+        boolean force = true;
+        for (RingChange part : parts) {
+            Member member = membership.ring().member(part.subject()).orElse(null);
+            if (member == null) {
+                return unknown(part.subject());
+            }
+            if (member.claims()
+                    && !(part instanceof RingChange.Reshape reshape && reshape.member().claims())) {
+                going.add(member.id().value());
+            }
+            force &=
+                    (part instanceof RingChange.Leave leave && leave.force())
+                            || (part instanceof RingChange.Remove remove && remove.force());
         }
-        if (!member.claims()) {
-            return null;
-        }
-        int left = membership.ring().claimingMembers() - 1;
+        int left = membership.ring().claimingMembers() - going.size();
+        String names = String.join(", ", going);
         if (left == 0) {
-            return conflict(id + " is the last member with partitions and cannot be removed");
+            return conflict(
+                    names
+                            + (going.size() == 1 ? " is the last member" : " are the last members")
+                            + " with partitions and cannot be removed");
         }
-        if (left < largestN && !force) {
+        if (!going.isEmpty() && left < largestN && !force) {
             return conflict(
                     "without "
-                            + id
+                            + names
                             + " there are "
                             + left
                             + " members, fewer than a bucket's n of "
                             + largestN
                             + "; "
-                            + wayOut);
+                            + (parts.getFirst() instanceof RingChange.Reshape ? LEAVE : FORCE));
         }
         return null;
     }
@@ -92,17 +109,6 @@ final class RingChangeRules {
                 : null;
     }
 
-    private @Nullable Rejected mayReshape(Member wish) {
-        Member member = membership.ring().member(wish.id()).orElse(null);
-        if (member == null) {
-            return unknown(wish.id());
-        }
-        if (member.claims() && !wish.claims()) {
-            return mayGo(wish.id(), false, LEAVE);
-        }
-        return null;
-    }
-
     private static String words(RingChange change) {
         return switch (change) {
             case RingChange.Join join -> join.subject() + " joins";
@@ -111,6 +117,9 @@ final class RingChangeRules {
             case RingChange.Replace replace ->
                     replace.subject() + " replaces " + replace.replaced();
             case RingChange.Reshape reshape -> reshape.subject() + " gets another weight or zone";
+            case RingChange.Several several ->
+                    String.join(
+                            ", ", several.parts().stream().map(RingChangeRules::words).toList());
         };
     }
 

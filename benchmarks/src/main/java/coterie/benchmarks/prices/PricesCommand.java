@@ -209,6 +209,7 @@ public final class PricesCommand implements Callable<Integer> {
             }
         }
         throw new IllegalArgumentException(
-                "'%s' is not one of %s".formatted(name, choices.toString().toLowerCase(Locale.ROOT)));
+                "'%s' is not one of %s"
+                        .formatted(name, choices.toString().toLowerCase(Locale.ROOT)));
     }
 }

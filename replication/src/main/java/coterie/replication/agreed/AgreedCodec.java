@@ -10,6 +10,7 @@ import coterie.ring.NodeId;
 import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -35,8 +36,11 @@ public final class AgreedCodec {
      */
     private static final int STATE_FORMAT_WITH_STRONG = 3;
 
-    /** The newest version: the credentials follow. */
-    public static final int NEWEST_STATE_FORMAT = 4;
+    /** The credentials follow. */
+    private static final int STATE_FORMAT_WITH_CREDENTIALS = 4;
+
+    /** The newest version: the lease follows, and a ring change may name several members. */
+    public static final int NEWEST_STATE_FORMAT = 5;
 
     /** The version of a command's layout. */
     public static final int COMMAND_FORMAT = 1;
@@ -56,6 +60,8 @@ public final class AgreedCodec {
     private static final int SET_BUCKET_ANEW = 13;
     private static final int ADD_CREDENTIAL = 14;
     private static final int REVOKE_CREDENTIAL = 15;
+    private static final int SET_MEMBERS = 16;
+    private static final int SET_LEASE = 17;
 
     /** A word in place of a number of replicas is told from {@link #FIRST_WORD} on. */
     private static final List<Count.Word> WORDS = List.of(Count.Word.values());
@@ -66,8 +72,11 @@ public final class AgreedCodec {
 
     /** The oldest version in which the state can be told, so that older members read it, too. */
     public static int formatOf(AgreedState state) {
-        if (!state.credentials().isEmpty()) {
+        if (state.lease() != null) {
             return NEWEST_STATE_FORMAT;
+        }
+        if (!state.credentials().isEmpty()) {
+            return STATE_FORMAT_WITH_CREDENTIALS;
         }
         if (state.strong().areAgreed()) {
             return STATE_FORMAT_WITH_STRONG;
@@ -103,9 +112,13 @@ public final class AgreedCodec {
         if (format >= STATE_FORMAT_WITH_STRONG) {
             StrongTermsCodec.put(out, state.strong());
         }
-        if (format >= NEWEST_STATE_FORMAT) {
+        if (format >= STATE_FORMAT_WITH_CREDENTIALS) {
             out.varint(state.credentials().size());
             state.credentials().values().forEach(one -> one.encode(out));
+        }
+        if (state.lease() instanceof AgreedLease lease) {
+            out.u64(lease.heldNanos());
+            out.u64(lease.awaitedNanos());
         }
         return out.toBytes();
     }
@@ -131,7 +144,10 @@ public final class AgreedCodec {
                             format < STATE_FORMAT_WITH_STRONG
                                     ? StrongTerms.NONE
                                     : StrongTermsCodec.terms(in),
-                            credentials(in, format));
+                            credentials(in, format),
+                            format < NEWEST_STATE_FORMAT
+                                    ? null
+                                    : new AgreedLease(in.u64(), in.u64()));
             checkEnd(in);
             return state;
         } catch (IllegalArgumentException e) {
@@ -164,7 +180,9 @@ public final class AgreedCodec {
     private static SortedMap<String, Credential> credentials(Input in, int format)
             throws MalformedException {
         SortedMap<String, Credential> all = new TreeMap<>();
-        for (int left = format < NEWEST_STATE_FORMAT ? 0 : in.count(2); left > 0; left--) {
+        for (int left = format < STATE_FORMAT_WITH_CREDENTIALS ? 0 : in.count(2);
+                left > 0;
+                left--) {
             Credential one = Credential.decode(in);
             all.put(one.name(), one);
         }
@@ -189,6 +207,8 @@ public final class AgreedCodec {
                 out.u8(SET_MEMBER);
                 put(out, set);
             }
+            case Command.SetMembers set -> put(out, set);
+            case Command.SetLease set -> put(out, set);
             case Command.Advance advance -> {
                 out.u8(ADVANCE);
                 MembershipCodec.put(out, advance.from());
@@ -276,6 +296,8 @@ public final class AgreedCodec {
             case RELOCATE -> new Command.Relocate(new NodeId(in.text()), address(in));
             case GO_ON -> new Command.GoOn(MembershipCodec.epoch(in));
             case SET_MEMBER -> setMember(in);
+            case SET_MEMBERS -> setMembers(in);
+            case SET_LEASE -> new Command.SetLease(in.u64(), MembershipCodec.epoch(in));
             case IDENTIFY -> new Command.Identify(new ClusterId(in.text()));
             case SET_DISK -> new Command.SetDisk(new NodeId(in.text()), in.u64());
             case SET_STRONG_COPIES -> new Command.SetStrongCopies(in.u8());
@@ -310,7 +332,27 @@ public final class AgreedCodec {
         }
     }
 
-    private static Command setMember(Input in) throws MalformedException {
+    private static void put(Output out, Command.SetMembers set) {
+        out.u8(SET_MEMBERS);
+        out.varint(set.each().size());
+        set.each().forEach(one -> put(out, one));
+    }
+
+    private static void put(Output out, Command.SetLease set) {
+        out.u8(SET_LEASE);
+        out.u64(set.nanos());
+        MembershipCodec.put(out, set.at());
+    }
+
+    private static Command setMembers(Input in) throws MalformedException {
+        List<Command.SetMember> each = new ArrayList<>();
+        for (int left = in.count(2); left > 0; left--) {
+            each.add(setMember(in));
+        }
+        return new Command.SetMembers(each);
+    }
+
+    private static Command.SetMember setMember(Input in) throws MalformedException {
         return new Command.SetMember(
                 new NodeId(in.text()),
                 in.u8() == 0 ? null : Integer.valueOf((int) in.varint()),

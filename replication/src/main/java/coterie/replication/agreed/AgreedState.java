@@ -11,7 +11,9 @@ import coterie.ring.Ring;
 import coterie.ring.RingChange;
 import coterie.ring.Verdict;
 import coterie.ring.Verdict.Reason;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -29,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  *     agreed on: founders begin with nothing in common but the list that they were given
  * @param strong what concerns strong keys
  * @param credentials by name; while there are none, everybody may do everything
+ * @param lease null until the first command that version 0.2.0 does not understand
  */
 public record AgreedState(
         Membership membership,
@@ -36,7 +39,8 @@ public record AgreedState(
         SortedMap<String, BucketProperties> buckets,
         @Nullable ClusterId id,
         StrongTerms strong,
-        SortedMap<String, Credential> credentials) {
+        SortedMap<String, Credential> credentials,
+        @Nullable AgreedLease lease) {
 
     /** The most buckets of which the properties may be set. */
     public static final int MAX_BUCKETS = 10_000;
@@ -54,7 +58,7 @@ public record AgreedState(
             Membership membership,
             SortedMap<NodeId, Address> addresses,
             SortedMap<String, BucketProperties> buckets) {
-        this(membership, addresses, buckets, null, StrongTerms.NONE, new TreeMap<>());
+        this(membership, addresses, buckets, null, StrongTerms.NONE, new TreeMap<>(), null);
     }
 
     /** Of a cluster that begins. */
@@ -77,7 +81,9 @@ public record AgreedState(
     public Applied apply(Command command) {
         return switch (command) {
             case Command.Begin begin -> begin(begin);
-            case Command.SetMember set -> set(set);
+            case Command.SetMember set -> reshape(List.of(set));
+            case Command.SetMembers set -> reshape(set.each());
+            case Command.SetLease set -> set(set);
             case Command.Advance advance -> advance(advance);
             case Command.Cancel _ -> settle(membership.cancel(), addresses);
             case Command.SetBucket set -> set(set);
@@ -100,7 +106,7 @@ public record AgreedState(
                 ? unchanged()
                 : new Applied(
                         new AgreedState(
-                                membership, addresses, buckets, wished, strong, credentials),
+                                membership, addresses, buckets, wished, strong, credentials, lease),
                         null);
     }
 
@@ -111,14 +117,47 @@ public record AgreedState(
             known = new TreeMap<>(addresses);
             known.putIfAbsent(begin.change().subject(), address);
         }
-        return settle(membership.propose(begin.change(), largestN()), known);
+        return begin(begin.change(), known);
+    }
+
+    private Applied begin(RingChange change, SortedMap<NodeId, Address> known) {
+        Applied applied = settle(membership.propose(change, largestN()), known);
+        return change instanceof RingChange.Several && applied.rejected() == null
+                ? new Applied(applied.state().with(leaseOrDefault()), null)
+                : applied;
+    }
+
+    private AgreedLease leaseOrDefault() {
+        return lease == null ? AgreedLease.DEFAULT : lease;
+    }
+
+    /** The same state with this lease. */
+    public AgreedState with(AgreedLease other) {
+        return new AgreedState(membership, addresses, buckets, id, strong, credentials, other);
+    }
+
+    /** A new length starts an epoch, so that the leader can tell who has adopted it. */
+    private Applied set(Command.SetLease set) {
+        AgreedLease before = leaseOrDefault();
+        if (!set.at().equals(membership.epoch())) {
+            return unchanged();
+        }
+        if (set.nanos() == before.heldNanos()) {
+            return new Applied(with(new AgreedLease(set.nanos(), set.nanos())), null);
+        }
+        AgreedLease next =
+                new AgreedLease(set.nanos(), Math.max(set.nanos(), before.awaitedNanos()));
+        return with(next).with(membership.goingOnAt(set.at().next()), strong);
     }
 
     /** Of somebody unknown nothing is known to keep, and the wish is rejected. */
-    private Applied set(Command.SetMember set) {
-        Member was = membership.ring().member(set.member()).orElse(Member.of(set.member()));
-        RingChange change = new RingChange.Reshape(set.appliedTo(was));
-        return settle(membership.propose(change, largestN()), addresses);
+    private Applied reshape(List<Command.SetMember> each) {
+        List<RingChange> parts = new ArrayList<>();
+        for (Command.SetMember set : each) {
+            Member was = membership.ring().member(set.member()).orElse(Member.of(set.member()));
+            parts.add(new RingChange.Reshape(set.appliedTo(was)));
+        }
+        return begin(RingChange.of(parts), addresses);
     }
 
     /** The default counts, too: a bucket whose properties were not set may be in use. */
@@ -151,7 +190,8 @@ public record AgreedState(
                 set.properties()
                         .after(remembers ? before.earlierN().with(before.n()) : CopyCounts.NONE));
         return new Applied(
-                new AgreedState(membership, addresses, changed, id, strong, credentials), null);
+                new AgreedState(membership, addresses, changed, id, strong, credentials, lease),
+                null);
     }
 
     private Applied relocate(Command.Relocate relocate) {
@@ -224,7 +264,8 @@ public record AgreedState(
                     Reason.CONFLICT,
                     "no token would have the role admin:*; create such a token first");
         }
-        return new Applied(new AgreedState(membership, addresses, buckets, id, strong, next), null);
+        return new Applied(
+                new AgreedState(membership, addresses, buckets, id, strong, next, lease), null);
     }
 
     private Applied settle(Verdict verdict, SortedMap<NodeId, Address> known) {
@@ -239,11 +280,13 @@ public record AgreedState(
         TreeMap<NodeId, Address> left = new TreeMap<>(known);
         left.keySet().removeAll(next.former());
         StrongTerms kept = strong.passing(membership, next);
-        return new Applied(new AgreedState(next, left, buckets, id, kept, credentials), null);
+        return new Applied(
+                new AgreedState(next, left, buckets, id, kept, credentials, lease), null);
     }
 
     private Applied with(Membership next, StrongTerms terms) {
-        return new Applied(new AgreedState(next, addresses, buckets, id, terms, credentials), null);
+        return new Applied(
+                new AgreedState(next, addresses, buckets, id, terms, credentials, lease), null);
     }
 
     private Applied unchanged() {

@@ -6,6 +6,7 @@ import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.RingChange;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +49,36 @@ public sealed interface Command {
                     was.id(),
                     zone == null ? was.zone() : zone,
                     weight == null ? was.weight() : weight);
+        }
+    }
+
+    /** The same for two or more different members, in one change. */
+    record SetMembers(List<SetMember> each) implements Command {
+
+        /**
+         * @throws IllegalArgumentException unless there are two or more different members
+         */
+        public SetMembers {
+            each = List.copyOf(each);
+            if (each.size() < 2
+                    || each.stream().map(SetMember::member).distinct().count() < each.size()) {
+                throw new IllegalArgumentException("two or more different members must be named");
+            }
+        }
+    }
+
+    /**
+     * Sets the length of ring leases. The same length again says that no longer lease remains.
+     *
+     * @param at the epoch for which the leader decided this; in any other the command does nothing
+     */
+    record SetLease(long nanos, Epoch at) implements Command {
+
+        /**
+         * @throws IllegalArgumentException if no lease can have this length
+         */
+        public SetLease {
+            var _ = new AgreedLease(nanos, nanos);
         }
     }
 

@@ -28,6 +28,7 @@ final class MembershipCodec {
     private static final int REMOVE = 3;
     private static final int REPLACE = 4;
     private static final int RESHAPE = 5;
+    private static final int SEVERAL = 6;
 
     private MembershipCodec() {}
 
@@ -174,11 +175,27 @@ final class MembershipCodec {
                 out.u8(RESHAPE);
                 put(out, reshape.member());
             }
+            case RingChange.Several several -> {
+                out.u8(SEVERAL);
+                out.varint(several.parts().size());
+                several.parts().forEach(part -> put(out, part));
+            }
         }
     }
 
     static RingChange change(Input in) throws MalformedException {
         int kind = in.u8();
+        if (kind != SEVERAL) {
+            return part(kind, in);
+        }
+        List<RingChange> parts = new ArrayList<>();
+        for (int left = in.count(2); left > 0; left--) {
+            parts.add(part(in.u8(), in));
+        }
+        return new RingChange.Several(parts);
+    }
+
+    private static RingChange part(int kind, Input in) throws MalformedException {
         return switch (kind) {
             case JOIN -> new RingChange.Join(member(in));
             case LEAVE -> new RingChange.Leave(new NodeId(in.text()), flag(in));

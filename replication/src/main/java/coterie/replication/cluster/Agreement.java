@@ -265,6 +265,12 @@ public final class Agreement {
         }
     }
 
+    /** See {@link ClusterChanges#mayUseNewestFormat}. From any thread. */
+    public boolean mayUseNewestFormat(List<NodeId> dead) {
+        AgreedState state = published;
+        return (state != null && state.lease() != null) || listener.allSupportNewestFormat(dead);
+    }
+
     /** Who agrees. From any thread. */
     public AgreementView view() {
         return view;

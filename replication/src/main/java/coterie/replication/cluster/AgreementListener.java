@@ -2,6 +2,8 @@ package coterie.replication.cluster;
 
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.paxos.PaxosLog;
+import coterie.ring.NodeId;
+import java.util.List;
 
 /** Hears of what a node's {@link Agreement} comes to, on the first shard's mailbox. */
 public interface AgreementListener {
@@ -19,4 +21,14 @@ public interface AgreementListener {
      * @param why for an operator
      */
     void notUnderstood(String why);
+
+    /**
+     * Whether every member supports the newest metadata format, and none holds its upgrade. From
+     * any thread.
+     *
+     * @param dead members that need not support it if they are disconnected
+     */
+    default boolean allSupportNewestFormat(List<NodeId> dead) {
+        return true;
+    }
 }

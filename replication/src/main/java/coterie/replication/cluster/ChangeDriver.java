@@ -65,12 +65,13 @@ final class ChangeDriver {
             Membership membership,
             Undertaking change,
             SortedMap<NodeId, TransferStatus> transfers) {
-        NodeId departing = change.change().departing();
-        if (departing == null || change.change().givesUpDeparting()) {
-            return true;
-        }
-        TransferStatus told = transfers.get(departing);
-        return told != null && told.epoch().equals(membership.epoch()) && told.handoversLeft() == 0;
+        return change.change().givesUpDeparting()
+                || change.change().departing().stream()
+                        .map(transfers::get)
+                        .allMatch(told ->
+                                told != null
+                                        && told.epoch().equals(membership.epoch())
+                                        && told.handoversLeft() == 0);
     }
 
     private static @Nullable Command dropped(

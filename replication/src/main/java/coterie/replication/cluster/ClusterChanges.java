@@ -1,6 +1,8 @@
 package coterie.replication.cluster;
 
 import coterie.replication.agreed.Command;
+import coterie.ring.NodeId;
+import java.util.List;
 import java.util.function.Consumer;
 
 /** How what the cluster agrees on is changed through one node. Safe to call from any thread. */
@@ -16,4 +18,13 @@ public interface ClusterChanges {
 
     /** Who agrees, as far as this node knows. */
     AgreementView agreement();
+
+    /**
+     * Whether commands may be proposed that version 0.2.0 would skip.
+     *
+     * @param dead members that the command gives up
+     */
+    default boolean mayUseNewestFormat(List<NodeId> dead) {
+        return true;
+    }
 }

@@ -13,6 +13,7 @@ package coterie.replication.cluster;
 public final class Lease {
 
     private final LeaseTerm term;
+    private long grantedForNanos;
     private volatile long endNanos;
 
     /**
@@ -22,6 +23,7 @@ public final class Lease {
      */
     public Lease(LeaseTerm term, long nowNanos) {
         this.term = term;
+        this.grantedForNanos = nowNanos;
         this.endNanos = nowNanos;
     }
 
@@ -33,6 +35,15 @@ public final class Lease {
     void granted(long askedAtNanos) {
         long until = askedAtNanos + term.heldNanos();
         if (until - endNanos > 0) {
+            grantedForNanos = askedAtNanos;
+            endNanos = until;
+        }
+    }
+
+    /** A shorter term applies at once. A longer one applies from the next grant. */
+    void termChanged() {
+        long until = grantedForNanos + term.heldNanos();
+        if (until - endNanos < 0) {
             endNanos = until;
         }
     }

@@ -86,6 +86,13 @@ final class LeaseRenewal {
                 || (silentNanos >= LEAST_PAUSE_NANOS && told.isOutdated(leader, transfers));
     }
 
+    /** Requests that were made under the old term no longer count. */
+    void termChanged() {
+        askedAtNanos.clear();
+        last = null;
+        lease.termChanged();
+    }
+
     /**
      * An answer has come.
      *

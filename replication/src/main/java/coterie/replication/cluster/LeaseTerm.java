@@ -1,23 +1,65 @@
 package coterie.replication.cluster;
 
+import coterie.replication.agreed.AgreedLease;
+import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.Command;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
 /**
  * How long a lease lasts, for those who have one and for the one that gives it, whose clocks do not
  * run at quite the same rate (Gray and Cheriton, "Leases", SOSP 1989).
  *
- * @param nanos how long a lease lasts by a clock that is right
+ * <p>Members may be configured differently, so the cluster agrees on one length. Until it has, a
+ * node holds a lease for no longer than the default, and waits for no less.
  */
-public record LeaseTerm(long nanos) {
+public final class LeaseTerm {
 
     /** Of so many parts of time a clock may gain or lose one. */
     static final long DRIFT_DIVISOR = 100;
 
+    private final long configuredNanos;
+    private AgreedLease lease;
+
     /**
-     * @throws IllegalArgumentException where the time is too short for drift to mean anything
+     * @param configuredNanos this node's setting, by a clock that is right
+     * @throws IllegalArgumentException if no lease can have this length
      */
-    public LeaseTerm {
-        if (nanos < DRIFT_DIVISOR) {
-            throw new IllegalArgumentException("a lease of " + nanos + " ns");
-        }
+    public LeaseTerm(long configuredNanos) {
+        this.configuredNanos = configuredNanos;
+        this.lease = new AgreedLease(configuredNanos, configuredNanos);
+    }
+
+    /** Follows the cluster, and returns whether the length of this node's leases has changed. */
+    boolean adopt(@Nullable AgreedLease agreed) {
+        long before = nanos();
+        long usual = AgreedLease.DEFAULT.heldNanos();
+        lease =
+                agreed != null
+                        ? agreed
+                        : new AgreedLease(
+                                Math.min(configuredNanos, usual), Math.max(configuredNanos, usual));
+        return nanos() != before;
+    }
+
+    /**
+     * What a leader with this setting proposes, or null.
+     *
+     * @param hasPassed whether every member has adopted the epoch, or holds no lease
+     */
+    @Nullable Command due(AgreedState state, boolean hasPassed) {
+        AgreedLease agreed = Objects.requireNonNullElse(state.lease(), AgreedLease.DEFAULT);
+        boolean isDue =
+                agreed.heldNanos() != configuredNanos
+                        || (hasPassed && agreed.awaitedNanos() != configuredNanos);
+        return isDue && state.membership().undertaking() == null
+                ? new Command.SetLease(configuredNanos, state.membership().epoch())
+                : null;
+    }
+
+    /** How long a lease lasts by a clock that is right. */
+    long nanos() {
+        return lease.heldNanos();
     }
 
     /**
@@ -25,7 +67,7 @@ public record LeaseTerm(long nanos) {
      * loses one part in a hundred shows this much after no more than the whole time.
      */
     long heldNanos() {
-        return nanos - nanos / DRIFT_DIVISOR;
+        return nanos() - nanos() / DRIFT_DIVISOR;
     }
 
     /**
@@ -34,11 +76,11 @@ public record LeaseTerm(long nanos) {
      * whole time.
      */
     long surelyOverNanos() {
-        return nanos + nanos / DRIFT_DIVISOR + 1;
+        return lease.awaitedNanos() + lease.awaitedNanos() / DRIFT_DIVISOR + 1;
     }
 
     /** How often to renew: so often that two renewals may be lost. */
     long renewalNanos() {
-        return nanos / 3;
+        return nanos() / 3;
     }
 }

@@ -15,6 +15,7 @@ import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import coterie.ring.Undertaking;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
@@ -47,14 +48,15 @@ public final class RingDuties {
     private final RingPort port;
     private final Environment environment;
     private final int mostVoters;
+    private final LeaseTerm term;
     private final Lease lease;
     private final LeaseRenewal renewal;
     private final LeaseGiver giver;
     private final ChangeDriver driver;
+    private final long restingNanos;
     private final Ticker ticker;
     private final Map<NodeId, Long> unreachableSince = new TreeMap<>();
     private final Map<NodeId, Long> reportedNanos = new TreeMap<>();
-    private final long latelyNanos;
     private final VoterUpkeep.Outlook outlook = new MembersInReach();
     private boolean isProposing;
     private long votersProposedNanos;
@@ -72,24 +74,24 @@ public final class RingDuties {
             Environment environment,
             RingSettings settings) {
         long nowNanos = environment.nanos();
-        LeaseTerm term = new LeaseTerm(settings.leaseNanos());
+        this.term = new LeaseTerm(settings.leaseNanos());
         this.self = self;
         this.agreement = agreement;
         this.port = port;
         this.environment = environment;
         this.mostVoters = settings.voters();
-        this.latelyNanos = 2 * term.renewalNanos();
         this.lease = new Lease(term, nowNanos);
         this.renewal = new LeaseRenewal(term, lease, environment.random());
         CopiesToMake toMake = new CopiesToMake();
         this.giver = new LeaseGiver(term, nowNanos, toMake);
         this.driver = new ChangeDriver(toMake);
-        long restingNanos =
+        this.restingNanos =
                 Math.clamp(term.nanos() / RESTING_TICKS_PER_TERM, TICK_NANOS, 5 * TICK_NANOS);
         this.ticker = new Ticker(environment, TICK_NANOS, restingNanos, this::isAtRest, this::tick);
         this.votersProposedNanos = nowNanos - PROPOSAL_NANOS;
         this.epochSinceNanos = nowNanos;
         AgreedState known = agreement.state();
+        term.adopt(known == null ? null : known.lease());
         this.epoch = known == null ? null : known.membership().epoch();
         this.isFounding =
                 known != null
@@ -148,6 +150,9 @@ public final class RingDuties {
     }
 
     private void agreed(AgreedState state) {
+        if (term.adopt(state.lease())) {
+            renewal.termChanged();
+        }
         if (!state.membership().epoch().equals(epoch)) {
             epoch = state.membership().epoch();
             epochSinceNanos = environment.nanos();
@@ -164,6 +169,9 @@ public final class RingDuties {
     private boolean isAtRest() {
         AgreedState state = agreement.state();
         return state != null
+                // The cluster's lease may be much shorter than the one that the ticker was made
+                // for.
+                && term.nanos() >= restingNanos * RESTING_TICKS_PER_TERM / 4
                 && !isBusy(state.membership())
                 && unreachableSince.isEmpty()
                 && lease.isValid(environment.nanos());
@@ -187,7 +195,9 @@ public final class RingDuties {
             }
             long nowNanos = environment.nanos();
             reportedNanos.keySet().removeAll(unreachableSince.keySet());
-            reportedNanos.values().removeIf(reported -> nowNanos - reported > latelyNanos);
+            reportedNanos
+                    .values()
+                    .removeIf(reported -> nowNanos - reported > 2 * term.renewalNanos());
             SortedMap<NodeId, Long> silent = new TreeMap<>();
             unreachableSince.forEach((member, since) -> silent.put(member, nowNanos - since));
             silentNanos = silent;
@@ -251,11 +261,20 @@ public final class RingDuties {
                         && !wouldLoseSeat(command, membership)
                         && (!(command instanceof Command.Advance)
                                 || StrongLists.areLearned(state, giver.transfers()));
-        if (command != null && isDue && !isProposing) {
+        if (command != null && isDue) {
+            propose(command);
+        } else if (term.due(state, hasPassed) instanceof Command setLease
+                && agreement.mayUseNewestFormat(List.of())) {
+            propose(setLease);
+        }
+        seeToVoters(membership);
+    }
+
+    private void propose(Command command) {
+        if (!isProposing) {
             isProposing = true;
             agreement.propose(command, PROPOSAL_NANOS, _ -> isProposing = false);
         }
-        seeToVoters(membership);
     }
 
     /**
@@ -267,12 +286,14 @@ public final class RingDuties {
         if (!(command instanceof Command.Advance) || change == null) {
             return false;
         }
-        NodeId goes =
-                switch (change.step()) {
-                    case BEGIN -> change.isCancelled() ? membership.newcomer() : null;
-                    case SWITCH -> change.change().departing();
-                };
-        return goes != null && agreement.voters().contains(goes);
+        return switch (change.step()) {
+            case BEGIN ->
+                    change.isCancelled()
+                            && membership.newcomer() instanceof NodeId newcomer
+                            && agreement.voters().contains(newcomer);
+            case SWITCH ->
+                    change.change().departing().stream().anyMatch(agreement.voters()::contains);
+        };
     }
 
     private void seeToVoters(Membership membership) {

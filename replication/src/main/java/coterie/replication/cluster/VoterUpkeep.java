@@ -109,7 +109,9 @@ final class VoterUpkeep {
                 candidates.stream()
                         .min(Comparator.comparingLong(member -> ofItsZone(chosen, member)))
                         .orElse(null);
-        if (giver != null && taker != null && ofItsZone(chosen, taker) + 1 < ofItsZone(chosen, giver)) {
+        if (giver != null
+                && taker != null
+                && ofItsZone(chosen, taker) + 1 < ofItsZone(chosen, giver)) {
             chosen.set(chosen.indexOf(giver), taker);
         }
     }

@@ -31,7 +31,8 @@ record Attempt(LockRequest request, long id) {
             case LockRequest.Show _ ->
                     new Step.Answer(
                             state != null && state.isHeld() && !hasRunOut
-                                    ? new LockOutcome.Holder(state.owner(), state.token(), state.ttl())
+                                    ? new LockOutcome.Holder(
+                                            state.owner(), state.token(), state.ttl())
                                     : LockOutcome.Free.FREE);
             case LockRequest.Renew renew -> ofHolder(renew.token(), true, state);
             case LockRequest.Release release -> ofHolder(release.token(), false, state);

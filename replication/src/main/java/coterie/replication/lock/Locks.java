@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * Carries out requests to locks. Used on the thread of its port alone.
  *
  * <p>No clock is shared. The holder counts its time from when it sent the request that gave it, and
- * others from when a replica first stored what that request wrote, which is later. They wait 3 % longer, since
- * two clocks of which each is wrong by 1 % are 1.01 / 0.99 = 1.0202 apart.
+ * others from when a replica first stored what that request wrote, which is later. They wait 3 %
+ * longer, since two clocks of which each is wrong by 1 % are 1.01 / 0.99 = 1.0202 apart.
  */
 public final class Locks {
 
@@ -140,7 +140,10 @@ public final class Locks {
             long toRunOutNanos = 0;
             if (version != null && state != null && state.isHeld()) {
                 long now = port.nanos();
-                long seenNanos = now - sightings.seen(attempt.request().name().key(), version, now - ageNanos);
+                long seenNanos =
+                        now
+                                - sightings.seen(
+                                        attempt.request().name().key(), version, now - ageNanos);
                 toRunOutNanos = runsOutAfterNanos(state.ttl()) - seenNanos;
             }
             switch (attempt.next(state, toRunOutNanos <= 0)) {

@@ -21,7 +21,9 @@ public final class Sightings {
     /** Notes that the version existed at this time, and returns the earliest such time. */
     public long seen(Key lock, Version version, long nanos) {
         Sighting earlier = sightings.get(lock);
-        if (earlier != null && earlier.version().equals(version) && nanos - earlier.sinceNanos() >= 0) {
+        if (earlier != null
+                && earlier.version().equals(version)
+                && nanos - earlier.sinceNanos() >= 0) {
             return earlier.sinceNanos();
         }
         sightings.put(lock, new Sighting(version, nanos));

@@ -47,7 +47,13 @@ public sealed interface RegisterReply extends Reply {
         /** Null where the answer is one of a newer version. */
         static @Nullable Said decode(long id, Epoch epoch, Input in) throws MalformedException {
             Answer answer = QuestionCodec.decodeAnswer(in);
-            return answer == null ? null : new Said(id, epoch, answer, in.remaining() < Long.BYTES ? 0 : Math.max(0, in.u64()));
+            return answer == null
+                    ? null
+                    : new Said(
+                            id,
+                            epoch,
+                            answer,
+                            in.remaining() < Long.BYTES ? 0 : Math.max(0, in.u64()));
         }
     }
 

@@ -121,7 +121,9 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
             StrongRequest.Action action = StrongCodec.decodeAction(in);
             Fence fence = RegisterCodec.decodeFence(in);
             boolean isTraced = in.u8() != 0;
-            if (action instanceof StrongRequest.Intend intend && in.remaining() > 0 && in.u8() == 1) {
+            if (action instanceof StrongRequest.Intend intend
+                    && in.remaining() > 0
+                    && in.u8() == 1) {
                 action = new StrongRequest.Intend(intend.intent(), intend.condition(), true);
             }
             return new Propose(id, epoch, key, action, fence, timeoutMillis, isTraced);

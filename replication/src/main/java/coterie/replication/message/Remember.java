@@ -14,7 +14,8 @@ import coterie.storage.codec.Output;
  * @param position as in {@link Position}
  * @param order as in {@link Position}, or 0 if unknown
  */
-public record Remember(Epoch epoch, long life, long marks, long position, long order) implements NodeMessage {
+public record Remember(Epoch epoch, long life, long marks, long position, long order)
+        implements NodeMessage {
 
     static final int KIND = 0xA3;
 

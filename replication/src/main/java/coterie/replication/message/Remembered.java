@@ -14,7 +14,8 @@ import coterie.storage.codec.Output;
  * @param position as in {@link Position}
  * @param order as in {@link Position}, or 0 if unknown
  */
-public record Remembered(Epoch epoch, long life, long marks, long position, long order) implements NodeMessage {
+public record Remembered(Epoch epoch, long life, long marks, long position, long order)
+        implements NodeMessage {
 
     /** The position in a response of version 0.2.0, which does not know {@link Position}. */
     public static final long NO_POSITIONS = -1;

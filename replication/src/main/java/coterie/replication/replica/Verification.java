@@ -97,6 +97,11 @@ final class Verification extends Operation implements Calls.Asker<Reply.HeldRepl
             giveUp();
             return;
         }
+        // It keeps the merge, and every reply of two rounds.
+        if (!tryToHold(merged.sizeBytes() * (1 + 2L * others.size()))) {
+            giveUp();
+            return;
+        }
         copies = Math.max(copies, held.record().copies());
         round.put(from, new Answer(held.record().siblings(), held.verified()));
         proceed();

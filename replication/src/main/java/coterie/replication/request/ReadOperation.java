@@ -240,7 +240,9 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
             shard().happened(Event.REPLICA_UNVERIFIED);
             shard().latencies().behind(from, shard().environment().nanos());
         }
-        if (!round.targetOf(from).isPrimary() && !held.isKnown() && held.record().siblings().context().isEmpty()) {
+        if (!round.targetOf(from).isPrimary()
+                && !held.isKnown()
+                && held.record().siblings().context().isEmpty()) {
             emptyFallbacks.add(from);
         }
         note(from, held.verified() ? ReplicaState.OK : ReplicaState.UNVERIFIED);
@@ -289,8 +291,8 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
     }
 
     /**
-     * The reachable primaries that have yet to respond, if the quorum depends on a fallback that has
-     * no record. Such a fallback knows nothing of the writes that the primaries received.
+     * The reachable primaries that have yet to respond, if the quorum depends on a fallback that
+     * has no record. Such a fallback knows nothing of the writes that the primaries received.
      */
     private List<NodeId> awaitedPrimaries() {
         if (emptyFallbacks.isEmpty()) {
@@ -305,7 +307,8 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
         }
         List<Target> asked = round.awaited();
         return order.stream()
-                .filter(primary -> !round.wasAsked(primary) || asked.contains(Target.primary(primary)))
+                .filter(primary ->
+                        !round.wasAsked(primary) || asked.contains(Target.primary(primary)))
                 .filter(shard()::isReachable)
                 .toList();
     }

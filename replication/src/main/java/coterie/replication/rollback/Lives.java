@@ -71,7 +71,9 @@ public record Lives(
     /** With the position that the storage reached in the last life. */
     public Lives endedAt(long position) {
         return new Lives(
-                own.stream().map(one -> one.position() == Life.OPEN ? one.at(position) : one).toList(),
+                own.stream()
+                        .map(one -> one.position() == Life.OPEN ? one.at(position) : one)
+                        .toList(),
                 others,
                 since,
                 identity);
@@ -102,7 +104,9 @@ public record Lives(
 
     /** An order above that of every own life. */
     long nextOrder() {
-        return own.stream().mapToLong(life -> life.order() + 1).reduce(Math.max(1, since), Math::max);
+        return own.stream()
+                .mapToLong(life -> life.order() + 1)
+                .reduce(Math.max(1, since), Math::max);
     }
 
     /**

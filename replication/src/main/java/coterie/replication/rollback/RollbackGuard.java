@@ -26,9 +26,9 @@ import java.util.function.Supplier;
  * contains, the node counts as having lost its disk. (Matetic et al., "ROTE", USENIX Security 2017,
  * protect enclaves in the same way.)
  *
- * <p>Any one member may be the only witness. A directory whose files were copied therefore waits for
- * all of them. Any other directory waits only for a few seconds, so that a node can restart while
- * another is dead.
+ * <p>Any one member may be the only witness. A directory whose files were copied therefore waits
+ * for all of them. Any other directory waits only for a few seconds, so that a node can restart
+ * while another is dead.
  *
  * <p>A member learns of the new life only after its response has been acted on, so that a crash in
  * between loses no evidence. Incarnations are kept only after every member has stored this life.
@@ -178,7 +178,9 @@ public final class RollbackGuard implements Witnesses {
         }
     }
 
-    /** The cluster metadata has changed: the members may be others, and this node may have voted. */
+    /**
+     * The cluster metadata has changed: the members may be others, and this node may have voted.
+     */
     public void metadataChanged() {
         mark();
         settle();
@@ -209,7 +211,11 @@ public final class RollbackGuard implements Witnesses {
             takingPositions.add(from);
         }
         Life remembered =
-                new Life(answer.life(), answer.marks(), Math.max(0, answer.position()), answer.order());
+                new Life(
+                        answer.life(),
+                        answer.marks(),
+                        Math.max(0, answer.position()),
+                        answer.order());
         if (remembered.name() == life) {
             informed.add(from);
             if (!hasForgotten && informed.containsAll(port.others())) {
@@ -283,7 +289,11 @@ public final class RollbackGuard implements Witnesses {
         lives =
                 lives.with(
                         from,
-                        new Life(request.life(), request.marks(), request.position(), request.order()));
+                        new Life(
+                                request.life(),
+                                request.marks(),
+                                request.position(),
+                                request.order()));
         if (isSaving || !lives.equals(before)) {
             toAnswer.add(from);
             save();
@@ -323,7 +333,8 @@ public final class RollbackGuard implements Witnesses {
         Life last = (reported == null ? lives : lives.with(member, reported)).of(member);
         environment.send(
                 member,
-                new Remembered(epoch.get(), last.name(), last.marks(), last.position(), last.order()));
+                new Remembered(
+                        epoch.get(), last.name(), last.marks(), last.position(), last.order()));
     }
 
     private void markWrites() {

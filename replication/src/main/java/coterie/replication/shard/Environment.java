@@ -31,6 +31,11 @@ public interface Environment {
      */
     void send(NodeId to, Message message);
 
+    /** Whether so much already waits for the peer that a large message would be dropped. */
+    default boolean isCongested(NodeId peer) {
+        return false;
+    }
+
     /** Runs the task once after the delay, unless it is cancelled before. */
     Timer after(long delayNanos, Runnable task);
 

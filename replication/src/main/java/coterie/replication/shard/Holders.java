@@ -83,7 +83,7 @@ public final class Holders {
         Undertaking change = rings.agreed().membership().undertaking();
         return change != null
                 && change.step() == Step.SWITCH
-                && self.equals(change.change().departing())
+                && change.change().departing().contains(self)
                 && !change.change().givesUpDeparting();
     }
 

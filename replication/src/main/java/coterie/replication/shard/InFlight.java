@@ -16,7 +16,12 @@ public final class InFlight {
     private final PositionReports positions;
     private int requests;
 
-    InFlight(ShardParts parts, NodeSettings settings, BackgroundBudget budget, HeldRecords held, PositionReports positions) {
+    InFlight(
+            ShardParts parts,
+            NodeSettings settings,
+            BackgroundBudget budget,
+            HeldRecords held,
+            PositionReports positions) {
         this.positions = positions;
         this.parts = parts;
         this.settings = settings;

@@ -1,5 +1,6 @@
 package coterie.replication.shard;
 
+import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.Trace;
 import coterie.replication.message.Reply;
 import coterie.replication.message.Request;
@@ -21,12 +22,16 @@ public abstract class Operation {
     /** How long whoever has too much to do is left alone before it is asked again. */
     protected static final long OVERLOAD_PAUSE_NANOS = 50_000_000L;
 
+    /** How often a request that waits for room in a peer's queue tries again. */
+    private static final long CONGESTION_PAUSE_NANOS = 10_000_000L;
+
     private final ShardContext shard;
     private final long deadline;
     private final Tracer tracer;
     private final List<Long> questions = new ArrayList<>(2);
     private final List<Environment.Timer> timers = new ArrayList<>(2);
     private long heldBytes;
+    private int forgotten;
     private boolean ended;
     private boolean isUnderWay;
     @Nullable Operation previous;
@@ -80,12 +85,24 @@ public abstract class Operation {
         }
     }
 
+    /**
+     * Holds a reply's record. An operation that holds nothing yet must find room; one that does may
+     * continue, so that some operation always finishes.
+     */
+    protected final boolean tryToHold(long bytes) {
+        boolean hasRoom = heldBytes > 0 || mayHold(bytes);
+        if (hasRoom) {
+            hold(bytes);
+        }
+        return hasRoom;
+    }
+
     /** Whether the node has room for one more record of this size. */
     protected final boolean mayHold(long bytes) {
         return bytes < HeldRecords.LEAST_COUNTED_BYTES || !shard.heldRecords().areTooMany();
     }
 
-    final boolean hasRoomToLinger() {
+    protected final boolean hasRoomToLinger() {
         return heldBytes == 0 || shard.heldRecords().leaveRoomToLinger();
     }
 
@@ -114,7 +131,19 @@ public abstract class Operation {
         if (ended || !shard.canSendTo(peer)) {
             return false;
         }
-        questions.add(shard.calls().ask(peer, question, asker));
+        if (!shard.environment().isCongested(peer)) {
+            questions.add(shard.calls().ask(peer, question, asker));
+            return true;
+        }
+        // Back-pressure: the operation keeps its record, and so delays the admission of others.
+        int forgottenBefore = forgotten;
+        after(
+                CONGESTION_PAUSE_NANOS,
+                () -> {
+                    if (forgotten == forgottenBefore && !ask(peer, question, asker)) {
+                        asker.failed(peer, ReplicaState.UNREACHABLE);
+                    }
+                });
         return true;
     }
 
@@ -124,6 +153,7 @@ public abstract class Operation {
             shard.calls().forget(questions.get(i));
         }
         questions.clear();
+        forgotten++;
     }
 
     protected final void end() {

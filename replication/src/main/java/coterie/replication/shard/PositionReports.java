@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Reports the node's storage position before a shard acknowledges anything, so that a later rollback
- * of its data directory can be detected. A member gets at most one report for each commit.
+ * Reports the node's storage position before a shard acknowledges anything, so that a later
+ * rollback of its data directory can be detected. A member gets at most one report for each commit.
  */
 final class PositionReports {
 

@@ -122,14 +122,7 @@ final class KeyProposer implements Proposer.Port {
     public void ask(Question question) {
         shard.happened(
                 question instanceof Question.Accept ? Event.STRONG_ROUND : Event.STRONG_PREPARE);
-        Poll poll =
-                new Poll(
-                        shard,
-                        replica,
-                        key,
-                        patienceNanos,
-                        owner.traceOf(key),
-                        new Answers(question));
+        Poll poll = new Answers(question).poll;
         states = poll.states();
         poll.ask(electorate().members(), _ -> question);
     }
@@ -162,10 +155,12 @@ final class KeyProposer implements Proposer.Port {
     private final class Answers implements Poll.Listener {
 
         private final Question question;
+        private final Poll poll;
         private final long askedNanos = shard.environment().nanos();
 
         Answers(Question question) {
             this.question = question;
+            this.poll = new Poll(shard, replica, key, patienceNanos, owner.traceOf(key), this);
         }
 
         @Override
@@ -182,6 +177,9 @@ final class KeyProposer implements Proposer.Port {
                         && !proposer.isAsking(question)) {
                     attempts = 0;
                     owner.waits(key, false);
+                }
+                if (!proposer.isAsking(question)) {
+                    poll.stopUnlessThereIsRoom();
                 }
             }
         }

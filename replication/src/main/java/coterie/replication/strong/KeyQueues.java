@@ -45,14 +45,18 @@ final class KeyQueues {
     }
 
     private record Waiter(
-            long arrival, StrongRequest request, long deadline, Consumer<RegisterOutcome> listener) {}
+            long arrival,
+            StrongRequest request,
+            long deadline,
+            Consumer<RegisterOutcome> listener) {}
 
     /** Proposes the request now, or after those that already wait for its key. */
     void propose(StrongRequest request, Consumer<RegisterOutcome> listener) {
         Queue queue = queues.get(request.key());
         boolean mayWait =
                 request.action() instanceof StrongRequest.Change
-                        || (request.action() instanceof StrongRequest.Intend intend && intend.mayWait());
+                        || (request.action() instanceof StrongRequest.Intend intend
+                                && intend.mayWait());
         if (!mayWait) {
             proposer.accept(request, listener);
             if (queue != null && request.action() instanceof StrongRequest.Resolve) {
@@ -70,7 +74,8 @@ final class KeyQueues {
                 request,
                 outcome -> {
                     if (outcome instanceof Seen held) {
-                        queues.computeIfAbsent(request.key(), key -> new Queue(key, held)).blocked(waiter, held);
+                        queues.computeIfAbsent(request.key(), key -> new Queue(key, held))
+                                .blocked(waiter, held);
                     } else {
                         listener.accept(outcome);
                     }
@@ -110,10 +115,7 @@ final class KeyQueues {
             checkLater();
             if (!isRemovingHolder) {
                 isRemovingHolder = true;
-                cleanup.sweep(
-                        key,
-                        holder.state(),
-                        () -> isRemovingHolder = false);
+                cleanup.sweep(key, holder.state(), () -> isRemovingHolder = false);
             }
         }
 
@@ -147,7 +149,8 @@ final class KeyQueues {
                 holds = waiter.request().action() instanceof StrongRequest.Intend;
                 proposed++;
                 long left = Math.max(1, waiter.deadline() - environment.nanos());
-                proposer.accept(waiter.request().within(left), outcome -> answered(waiter, outcome));
+                proposer.accept(
+                        waiter.request().within(left), outcome -> answered(waiter, outcome));
             }
         }
 

@@ -105,6 +105,9 @@ final class Poll extends Operation implements Calls.Asker<RegisterReply.Said> {
         outstanding += replicas.size();
         for (NodeId replica : replicas) {
             Question question = questions.apply(replica);
+            if (question instanceof Question.Accept accept) {
+                hold(accept.state().valueBytes());
+            }
             states.put(replica, ReplicaState.PENDING);
             tracer().asked(Target.primary(replica), nameOf(question));
             if (replica.equals(shard().self())) {
@@ -149,10 +152,16 @@ final class Poll extends Operation implements Calls.Asker<RegisterReply.Said> {
     public void answered(NodeId from, RegisterReply.Said reply) {
         if (!reply.epoch().equals(shard().epoch())) {
             failed(from, ReplicaState.FAILED);
+        } else if (reply.answer() instanceof Answer.Known known
+                && !tryToHold(known.state().valueBytes())) {
+            // Clean-ups, repairs and archiving cannot know a register's size before they read it.
+            failed(from, ReplicaState.OVERLOADED);
         } else if (!hasEnded()) {
             states.put(from, stateOf(reply.answer()));
             tracer().heard(from, stateOf(reply.answer()));
-            if (reply.ageNanos() > 0 && reply.answer() instanceof Answer.Known known && known.state().version() instanceof Version version) {
+            if (reply.ageNanos() > 0
+                    && reply.answer() instanceof Answer.Known known
+                    && known.state().version() instanceof Version version) {
                 listener.aged(version, reply.ageNanos());
             }
             listener.said(from, reply.answer());
@@ -192,9 +201,11 @@ final class Poll extends Operation implements Calls.Asker<RegisterReply.Said> {
         }
     }
 
-    /** The listener keeps this answer's value until the poll has ended. */
-    void keeps(Answer.Known known) {
-        hold(known.state().valueBytes());
+    /** The remaining replicas may still vote, unless the node needs the memory of the value. */
+    void stopUnlessThereIsRoom() {
+        if (!hasRoomToLinger()) {
+            end();
+        }
     }
 
     /** Nobody needs more answers. */

@@ -76,14 +76,21 @@ final class StrongCoordinator {
                 outcome ->
                         client.accept(
                                 outcome instanceof StrongOutcome.Found found
-                                        ? new StrongOutcome.Found(found.version(), found.content(), ages.getOrDefault(found.version(), 0L))
+                                        ? new StrongOutcome.Found(
+                                                found.version(),
+                                                found.content(),
+                                                ages.getOrDefault(found.version(), 0L))
                                         : outcome));
     }
 
     /**
      * A round settles what the replicas cannot tell, and records a token that is new to the key.
      */
-    private void read(StrongRequest request, int looks, ObjLongConsumer<Version> ages, Consumer<RegisterOutcome> listener) {
+    private void read(
+            StrongRequest request,
+            int looks,
+            ObjLongConsumer<Version> ages,
+            Consumer<RegisterOutcome> listener) {
         if (looks == 0) {
             shard.happened(Event.STRONG_READ_PROPOSED);
             propose(request, listener);

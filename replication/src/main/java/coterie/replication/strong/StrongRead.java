@@ -47,7 +47,9 @@ final class StrongRead implements Poll.Listener {
         this.poll = new Poll(shard, own, key, patienceNanos, trace, this);
     }
 
-    /** Tells for how long the replicas have held their versions, before the proposal is answered. */
+    /**
+     * Tells for how long the replicas have held their versions, before the proposal is answered.
+     */
     StrongRead tellingAges(ObjLongConsumer<Version> listener) {
         ages = listener;
         return this;
@@ -80,7 +82,6 @@ final class StrongRead implements Poll.Listener {
     public void said(NodeId from, Answer answer) {
         Reading.Progress progress = Reading.Progress.OPEN;
         if (answer instanceof Answer.Known known) {
-            poll.keeps(known);
             progress = reading.answered(from, known);
         }
         if (progress != Reading.Progress.OPEN) {

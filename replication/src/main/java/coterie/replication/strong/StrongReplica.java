@@ -206,7 +206,9 @@ final class StrongReplica {
         return new RegisterReply.Said(request.id(), request.epoch(), answer.get(), ageNanos);
     }
 
-    /** Notes when this replica first held a lock's version, so that any node can expire the lock. */
+    /**
+     * Notes when this replica first held a lock's version, so that any node can expire the lock.
+     */
     private long ageOfLock(RegisterRequest.Ask request, Answer answer) {
         Version version =
                 switch (answer) {

@@ -51,10 +51,10 @@ final class Fetch {
     private long pauseNanos;
 
     /**
-     * @param givenUp a member that goes, and for which nobody waits, or null
+     * @param givenUp the members that go, and for which nobody waits
      * @param progress is run when there is more to tell
      */
-    Fetch(RepairContext repair, Arrival arrival, @Nullable NodeId givenUp, Runnable progress) {
+    Fetch(RepairContext repair, Arrival arrival, List<NodeId> givenUp, Runnable progress) {
         this.repair = repair;
         this.shard = repair.shard();
         this.arrival = arrival;
@@ -62,7 +62,7 @@ final class Fetch {
         this.before = shard.holders().now(arrival.partition());
         this.old =
                 before.subList(0, Math.min(before.size(), arrival.formerPlace())).stream()
-                        .filter(node -> !node.equals(givenUp))
+                        .filter(node -> !givenUp.contains(node))
                         .toList();
         this.uncompared = new TreeSet<>(old);
         this.progress = progress;

@@ -112,11 +112,11 @@ public final class Transfers {
                 : new Arrival(partition, shard.self(), place, formerPlace);
     }
 
-    private @Nullable NodeId givenUp() {
+    private List<NodeId> givenUp() {
         Undertaking change = shard.rings().agreed().membership().undertaking();
         return change != null && change.change().givesUpDeparting()
                 ? change.change().departing()
-                : null;
+                : List.of();
     }
 
     /** What an attempt is called back with may come before this returns. */

@@ -48,8 +48,11 @@ record Greeting(
     /** Its operator keeps the way back open, so nothing new is to be agreed on yet. */
     static final long HOLDS_UPGRADE = 4;
 
+    /** It understands cluster metadata of format 5. */
+    static final long METADATA_5 = 8;
+
     /** The optional abilities of this build. */
-    static final long FEATURES = OWN_IDS | DISKS;
+    static final long FEATURES = OWN_IDS | DISKS | METADATA_5;
 
     Greeting {
         incarnations = List.copyOf(incarnations);

@@ -171,7 +171,10 @@ final class Handshake {
         if (peer == null) {
             return unknown(greeting);
         }
-        if (ours != null && (greeting.features() & Greeting.FEATURES) != Greeting.FEATURES) {
+        long required =
+                (ours == null ? 0 : Greeting.OWN_IDS | Greeting.DISKS)
+                        | (peers.requireNewestFormat() ? Greeting.METADATA_5 : 0);
+        if ((greeting.features() & required) != required) {
             // It would pass over what is agreed on, the tokens among it.
             return new Refused(
                     RefusalReason.INCOMPATIBLE_VERSION,

@@ -98,6 +98,15 @@ final class Outbox {
         return fits;
     }
 
+    /** Whether a frame of the largest size would not fit. */
+    boolean isCongested() {
+        return (long) withSocketBytes
+                        + (end - start)
+                        + FrameReader.HEADER_BYTES
+                        + ownFrameLimitBytes
+                > limitBytes;
+    }
+
     /** Adds a heartbeat, unless a message has shown the same since the last one, or will. */
     void addHeartbeat() {
         if (!hasSpoken && start == end && withSocketBytes == 0) {

@@ -97,6 +97,10 @@ final class OutgoingConnection {
         return state != State.WAITING && state != State.CLOSED && outbox.add(message);
     }
 
+    boolean isCongested() {
+        return outbox.isCongested();
+    }
+
     /** Makes sure that the connection stands, or that an attempt is under way. */
     void open() {
         if (state == State.IDLE || state == State.WAITING) {

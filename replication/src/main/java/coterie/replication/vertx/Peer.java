@@ -194,6 +194,7 @@ final class Peer {
                 greeting == null ? List.of() : greeting.incarnations(),
                 isAbleTo(Greeting.OWN_IDS),
                 isAbleTo(Greeting.DISKS),
+                isAbleTo(Greeting.METADATA_5),
                 refusal == null ? null : refusal.reason(),
                 refusal == null ? "" : refusal.detail());
     }

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param incarnations those of its storage shards at its last handshake, empty until the first
  * @param knowsOwnIds whether it understands an agreement on the cluster's own id
  * @param knowsDisks whether it understands an agreement on the members' disks
+ * @param knowsNewestFormat whether it understands the newest format of the cluster metadata
  * @param refusal why it would not talk to this node at the last attempt, or null where it did, or
  *     did not answer
  * @param refusalDetail what it said then, for an operator
@@ -30,5 +31,6 @@ public record PeerStatus(
         List<Long> incarnations,
         boolean knowsOwnIds,
         boolean knowsDisks,
+        boolean knowsNewestFormat,
         @Nullable RefusalReason refusal,
         String refusalDetail) {}

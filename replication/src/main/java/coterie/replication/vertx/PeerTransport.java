@@ -173,6 +173,11 @@ public final class PeerTransport {
         peers.clusterIs(agreed);
     }
 
+    /** From now on peers that do not support the newest metadata format are rejected. */
+    public void useNewestFormat() {
+        peers.useNewestFormat();
+    }
+
     /** A member may be found at this address, if not where the others say. From any thread. */
     public void mayBeAt(NodeId member, HostPort address) {
         Peer peer = peers.get(member);

@@ -26,6 +26,7 @@ final class Peers {
     private volatile @Nullable PeerListener listener;
     private volatile @Nullable StrangerListener strangers;
     private volatile @Nullable ClusterId cluster;
+    private volatile boolean requireNewestFormat;
 
     /** Who is a peer, and who was a member once. Never changed, but replaced as a whole. */
     private record Known(SortedMap<NodeId, Peer> peers, Set<NodeId> former) {}
@@ -69,6 +70,15 @@ final class Peers {
     /** From now on this is the cluster's own id. */
     void clusterIs(@Nullable ClusterId agreed) {
         cluster = agreed;
+    }
+
+    /** From now on peers that do not support the newest metadata format are rejected. */
+    void useNewestFormat() {
+        requireNewestFormat = true;
+    }
+
+    boolean requireNewestFormat() {
+        return requireNewestFormat;
     }
 
     /** The cluster's own id, or null where this node does not know of any. */

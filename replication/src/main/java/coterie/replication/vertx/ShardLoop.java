@@ -123,6 +123,12 @@ public final class ShardLoop {
         return connection != null && connection.send(message);
     }
 
+    /** See {@link Outbox#isCongested}; on this loop only. */
+    boolean isCongested(NodeId peer) {
+        OutgoingConnection connection = connections.get(peer);
+        return connection != null && connection.isCongested();
+    }
+
     /** A message's bytes, good until the next call; on this loop only. */
     Output encode(Message message) {
         Output out = encoded;

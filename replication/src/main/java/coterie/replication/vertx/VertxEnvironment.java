@@ -44,6 +44,11 @@ final class VertxEnvironment implements Environment {
     }
 
     @Override
+    public boolean isCongested(NodeId peer) {
+        return loop.isCongested(peer);
+    }
+
+    @Override
     public Timer after(long delayNanos, Runnable task) {
         return loop.schedule(delayNanos, task);
     }

@@ -264,8 +264,8 @@ class AgreedStateTest {
     @Test
     void newerFormatsAreRefused() {
         assertThatExceptionOfType(MalformedException.class)
-                .isThrownBy(() -> AgreedCodec.decodeState(new byte[] {5}))
-                .withMessageContaining("format 5");
+                .isThrownBy(() -> AgreedCodec.decodeState(new byte[] {6}))
+                .withMessageContaining("format 6");
         assertThatExceptionOfType(MalformedException.class)
                 .isThrownBy(() -> AgreedCodec.decodeCommand(new byte[] {1, 99}))
                 .withMessageContaining("99");

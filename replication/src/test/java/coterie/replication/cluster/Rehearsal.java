@@ -61,6 +61,10 @@ final class Rehearsal {
     private final SortedMap<Epoch, SortedSet<NodeId>> fetched = new TreeMap<>();
     final SortedSet<NodeId> cutOff = new TreeSet<>();
     final List<Membership> epochs = new ArrayList<>();
+
+    /** The lease that a node is configured with at its next start, if it is not the usual one. */
+    final SortedMap<NodeId, Long> leaseNanos = new TreeMap<>();
+
     double loss;
     boolean nobodyFetches;
     boolean nobodyHandsOver;

@@ -3,6 +3,7 @@ package coterie.replication.cluster;
 import static coterie.replication.cluster.Rehearsal.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.replication.agreed.AgreedLease;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.agreed.Command;
 import coterie.ring.Epoch;
@@ -390,5 +391,83 @@ class RingDutiesTest {
             assertThat(rehearsal.life(member).registration.isRegistered())
                     .isEqualTo(rehearsal.diskIds.containsKey(member));
         }
+    }
+
+    private static void restartWithLease(Rehearsal rehearsal, NodeId node, long nanos) {
+        rehearsal.crash(node);
+        rehearsal.leaseNanos.put(node, nanos);
+        rehearsal.start(node);
+        rehearsal.run(20 * SECOND);
+    }
+
+    /**
+     * The rehearsal fails as soon as a member serves by a ring that the others have left behind.
+     */
+    @Test
+    void aMemberWithALongerSettingStopsServingBeforeTheOthersPassIt() {
+        Rehearsal rehearsal = settled(21, 5);
+        restartWithLease(rehearsal, N5, 120 * SECOND);
+
+        rehearsal.cutOff.add(N5);
+        rehearsal.propose(N1, new RingChange.Remove(N5, true));
+        rehearsal.run(40 * SECOND);
+
+        assertThat(membership(rehearsal, N1).former()).containsExactly(N5);
+        assertThat(rehearsal.life(N5).servesStrict()).isFalse();
+    }
+
+    @Test
+    void aRollingRestartChangesTheLeaseOfTheWholeCluster() {
+        Rehearsal rehearsal = settled(22, 3);
+        assertThat(rehearsal.life(N1).agreement.state().lease()).as("for the default").isNull();
+
+        for (long nanos : List.of(40 * SECOND, 3 * SECOND)) {
+            List.of(N1, N2, N3).forEach(node -> restartWithLease(rehearsal, node, nanos));
+            rehearsal.run(60 * SECOND);
+            assertThat(rehearsal.life(N1).agreement.state().lease())
+                    .isEqualTo(new AgreedLease(nanos, nanos));
+
+            rehearsal.cutOff.add(N3);
+            rehearsal.run(nanos / 2);
+            assertThat(rehearsal.life(N3).servesStrict()).isTrue();
+            rehearsal.run(nanos / 2);
+            assertThat(rehearsal.life(N3).servesStrict()).isFalse();
+            rehearsal.cutOff.clear();
+        }
+    }
+
+    @Test
+    void twoDeadMembersAreRemovedInOneChange() {
+        Rehearsal rehearsal = settled(23, 5);
+        rehearsal.crash(N4);
+        rehearsal.crash(N5);
+
+        rehearsal.propose(
+                N1,
+                RingChange.of(
+                        List.of(
+                                new RingChange.Remove(N4, false),
+                                new RingChange.Remove(N5, false))));
+        rehearsal.run(60 * SECOND);
+
+        assertThat(membership(rehearsal, N1).former()).containsExactly(N4, N5);
+        assertThat(steps(rehearsal))
+                .containsExactly(Undertaking.Step.BEGIN, Undertaking.Step.SWITCH);
+    }
+
+    @Test
+    void votersSpreadOverTheZonesSoThatLosingAnyZoneStopsNothing() {
+        Rehearsal rehearsal = settled(24, 5);
+        rehearsal.propose(N1, new Command.SetMember(N4, null, "b"));
+        rehearsal.run(60 * SECOND);
+        rehearsal.propose(N1, new Command.SetMember(N5, null, "c"));
+        rehearsal.run(60 * SECOND);
+        assertThat(rehearsal.life(N4).agreement.view().voters()).hasSize(3).contains(N4, N5);
+
+        List.of(N1, N2, N3).forEach(rehearsal::crash);
+        rehearsal.run(30 * SECOND);
+
+        assertThat(rehearsal.life(N4).servesStrict()).isTrue();
+        assertThat(rehearsal.life(N5).servesStrict()).isTrue();
     }
 }

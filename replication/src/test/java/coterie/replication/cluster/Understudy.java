@@ -5,6 +5,7 @@ import coterie.replication.agreed.AgreedState;
 import coterie.replication.message.Message;
 import coterie.replication.message.TransferStatus;
 import coterie.replication.shard.Environment;
+import coterie.replication.shard.RingSettings;
 import coterie.ring.Epoch;
 import coterie.ring.MemberState;
 import coterie.ring.Membership;
@@ -43,7 +44,16 @@ final class Understudy implements Environment, AgreementListener, RingPort {
         this.clockRate = chance.nextDouble(0.99, 1.01);
         this.clockOrigin = chance.nextLong();
         this.agreement = new Agreement(self, found, this::save, this, this);
-        this.duties = new RingDuties(self, agreement, this, this, Rehearsal.SETTINGS);
+        this.duties =
+                new RingDuties(
+                        self,
+                        agreement,
+                        this,
+                        this,
+                        new RingSettings(
+                                rehearsal.leaseNanos.getOrDefault(
+                                        self, Rehearsal.SETTINGS.leaseNanos()),
+                                Rehearsal.SETTINGS.voters()));
         this.registration =
                 new DiskRegistration(self, agreement, this, 3, () -> rehearsal.allUnderstand);
         this.adopted = agreement.state();

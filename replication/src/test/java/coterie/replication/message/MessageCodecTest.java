@@ -149,7 +149,11 @@ class MessageCodecTest {
                 MessageExamples.ALL,
                 message -> {
                     byte[] bytes = encode(message);
+                    boolean grew = message instanceof Remember || message instanceof Remembered;
                     for (int length = 0; length < bytes.length; length++) {
+                        if (grew && length == bytes.length - 2 * Long.BYTES) {
+                            continue; // the whole message of version 0.2.0
+                        }
                         byte[] cut = Arrays.copyOf(bytes, length);
                         assertThatThrownBy(() -> decode(cut))
                                 .isInstanceOf(MalformedException.class);

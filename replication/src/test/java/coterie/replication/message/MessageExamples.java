@@ -82,10 +82,18 @@ final class MessageExamples {
         Epoch epoch = new Epoch(random.nextLong(1, Long.MAX_VALUE));
         return switch (random.nextInt(10)) {
             case 9 -> RegisterExamples.message(id, epoch, random);
-            case 8 -> random.nextBoolean()
- ? new Position(epoch, id, random.nextLong(), random.nextLong())
- : new Remember(epoch, id, random.nextLong(), random.nextLong(), random.nextLong());
-            case 7 -> new Remembered(epoch, id, random.nextLong(), random.nextLong(), random.nextLong());
+            case 8 ->
+                    random.nextBoolean()
+                            ? new Position(epoch, id, random.nextLong(), random.nextLong())
+                            : new Remember(
+                                    epoch,
+                                    id,
+                                    random.nextLong(),
+                                    random.nextLong(),
+                                    random.nextLong());
+            case 7 ->
+                    new Remembered(
+                            epoch, id, random.nextLong(), random.nextLong(), random.nextLong());
             case 6 -> new RingReport(id, transfers(epoch, TransferStatus.MAX_RUNNING, random));
             case 5 ->
                     new LeaseGrant(

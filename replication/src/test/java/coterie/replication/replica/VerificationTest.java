@@ -5,7 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.replication.Stage;
 import coterie.replication.message.Reply;
 import coterie.replication.message.Request;
+import coterie.replication.shard.Event;
+import coterie.replication.shard.NoRoom;
+import coterie.replication.shard.NodeSettings;
 import coterie.ring.Key;
+import coterie.storage.CoordinatedWrite;
+import coterie.storage.version.Content;
 import org.junit.jupiter.api.Test;
 
 /** How a replica makes a damaged record trustworthy again, where it cannot. */
@@ -37,5 +42,30 @@ class VerificationTest {
             stage.one().shard().serve(Stage.TWO, Request.Read.ofAll(i + 1, Stage.EPOCH, key));
             stage.pass(20);
         }
+    }
+
+    @Test
+    void aLargeRecordIsVerifiedOnlyWhenTheNodeHasRoomForIt() {
+        Stage stage = new Stage(2, 8);
+        Key key = Stage.key(1);
+        Content large = new Content("t", new byte[1 << 20]);
+        stage.two()
+                .engine()
+                .update(
+                        key,
+                        new CoordinatedWrite(null, large, 0, 2, NodeSettings.DEFAULT.siblings()),
+                        _ -> {});
+        stage.store(stage.one(), key, Stage.written(1));
+        stage.restartOne();
+        assertThat(stage.diskOfOne().corrupt(stage.ring().partitioner().of(key), key)).isTrue();
+        Runnable free = NoRoom.in(stage.one().node());
+
+        readAtOne(stage, key, 3);
+        assertThat(stage.count(Event.KEY_VERIFIED)).isZero();
+
+        free.run();
+        stage.pass(PAUSE_MILLIS);
+        readAtOne(stage, key, 3);
+        assertThat(stage.count(Event.KEY_VERIFIED)).isPositive();
     }
 }

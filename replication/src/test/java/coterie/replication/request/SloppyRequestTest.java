@@ -396,4 +396,32 @@ class SloppyRequestTest {
 
         assertThat(((ReadOutcome.Read) read.getFirst()).siblings()).isEqualTo(Stage.written(1));
     }
+
+    @Test
+    void aWriteWaitsForRoomInTheQueuesOfItsReplicas() {
+        List<WriteOutcome> written = new ArrayList<>();
+        stage.congest(true);
+        Content value = new Content("t", new byte[1 << 20]);
+        shard.coordinator()
+                .put(
+                        new PutRequest(
+                                key,
+                                value,
+                                null,
+                                3,
+                                Count.Word.QUORUM,
+                                Quorum.Kind.STRICT,
+                                TIMEOUT_NANOS),
+                        written::add);
+        stage.pass(1_000);
+        assertThat(stage.saidTo(stayer, Request.Replicate.class)).isEmpty();
+
+        stage.congest(false);
+        stage.pass(20);
+        long id = stage.saidTo(stayer, Request.Replicate.class).getFirst().id();
+        shard.take(stayer, new Reply.Stored(id, shard.context().epoch()));
+        stage.pass(20);
+
+        assertThat(written).singleElement().isInstanceOf(WriteOutcome.Written.class);
+    }
 }

@@ -173,7 +173,8 @@ class RollbackGuardTest {
 
     @Test
     void marksOfALaterLifeDoNotMakeUpForThoseThatAnEarlierOneLacks() {
-        RollbackGuard guard = started(Lives.NONE.with(new Life(5, 2, 0, 0)).with(new Life(6, 9, 0, 0)));
+        RollbackGuard guard =
+                started(Lives.NONE.with(new Life(5, 2, 0, 0)).with(new Life(6, 9, 0, 0)));
 
         guard.received(PEER, remembered(5, 3));
 

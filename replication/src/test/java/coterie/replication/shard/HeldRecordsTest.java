@@ -212,7 +212,7 @@ class HeldRecordsTest {
     }
 
     @Test
-    void aStrongWriteHoldsNoOldValueWhileItsLastReplicaIsLate() {
+    void aStrongWriteHoldsNoValueOnceOnlyItsLastReplicaIsLate() {
         Troupe troupe = withStrongKeys(3);
         Node second = primary(troupe, 1);
         writeStrongly(second);
@@ -224,10 +224,12 @@ class HeldRecordsTest {
 
         writeStrongly(second);
 
+        int millisHeld = 0;
         for (int millis = 0; millis < 1_000; millis++) {
             troupe.pass(1);
-            assertThat(second.heldRecords(0).areTooMany()).isFalse();
+            millisHeld += second.heldRecords(0).areTooMany() ? 1 : 0;
         }
+        assertThat(millisHeld).as("only during its two phases").isBetween(1, 20);
         assertThat(troupe.count(Event.STRONG_PREPARE)).isGreaterThan(prepares);
     }
 

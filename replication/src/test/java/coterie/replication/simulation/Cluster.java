@@ -2,6 +2,7 @@ package coterie.replication.simulation;
 
 import coterie.consensus.Snapshot;
 import coterie.replication.agreed.Address;
+import coterie.replication.agreed.AgreedLease;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.agreed.HostPort;
 import coterie.replication.cluster.Founding;
@@ -73,6 +74,10 @@ final class Cluster {
             addMachine(nodes.get(i), scenario.shards().get(i), random.split());
         }
         AgreedState founding = AgreedState.founding(scenario.ring(), addresses(nodes));
+        if (scenario.turnover().agreed()) {
+            long lease = scenario.turnover().leaseNanos();
+            founding = founding.with(new AgreedLease(lease, lease));
+        }
         int voters = scenario.turnover().voters();
         Snapshot first = Founding.snapshot(founding, voters);
         this.logs = new SimulatedLogs(scenario.turnover().log());
@@ -113,7 +118,7 @@ final class Cluster {
                 Rule.NO_NODE_BREAKS,
                 "two replicas tell different truths");
         findings.require(
-                event != Event.FOLDER_ROLLED_BACK || machine(node).putBackAtNanos() >= 0,
+                event != Event.FOLDER_ROLLED_BACK || machine(node).mayBeAccused(),
                 Rule.NO_FALSE_ACCUSATION,
                 node + " takes its data directory for restored");
     }
@@ -223,13 +228,17 @@ final class Cluster {
 
     /** Whether most voters can vote, if there are any, whatever becomes of this one. */
     boolean hasMajorityBut(Machine victim) {
+        return hasMajorityBut(List.of(victim));
+    }
+
+    boolean hasMajorityBut(List<Machine> victims) {
         if (!scenario.turnover().agreed()) {
             return true;
         }
         SortedMap<NodeId, Long> voters = chronicle.voters().incarnations();
         long left =
                 voters.entrySet().stream()
-                        .filter(voter -> !voter.getKey().equals(victim.id()))
+                        .filter(voter -> !victims.contains(machine(voter.getKey())))
                         .filter(voter -> machine(voter.getKey()).mayVoteAs(voter.getValue()))
                         .count();
         return 2 * left > voters.size();

@@ -53,6 +53,7 @@ final class Machine {
     private long givenUpAtNanos = -1;
     private long putBackAtNanos = -1;
     private long fileIdentity = 1;
+    private long sinceAtWipe = -1;
     private boolean isCopyUnchecked;
 
     /**
@@ -250,6 +251,7 @@ final class Machine {
             agreement = null;
             lives = new StateDisk(Lives.NONE.encode());
         }
+        sinceAtWipe = storedLives().since();
         cluster.keptHints().wiped(this, shards);
         cluster.befell(Mishap.DISK_LOST);
         if (withHints && disks.hints() == 0) {
@@ -278,6 +280,11 @@ final class Machine {
     void copyFiles() {
         fileIdentity++;
         isCopyUnchecked = true;
+    }
+
+    /** Whether it was restored, or lost a disk and has not yet recorded that in its lives. */
+    boolean mayBeAccused() {
+        return putBackAtNanos >= 0 || storedLives().since() == sinceAtWipe;
     }
 
     long fileIdentity() {

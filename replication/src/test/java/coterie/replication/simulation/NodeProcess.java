@@ -7,7 +7,6 @@ import coterie.replication.message.Consensus;
 import coterie.replication.message.Message;
 import coterie.replication.message.MessageCodec;
 import coterie.replication.message.Request;
-import coterie.replication.rollback.Lives;
 import coterie.replication.rollback.Memory;
 import coterie.replication.shard.NodeSettings;
 import coterie.replication.shard.RingSettings;
@@ -71,8 +70,7 @@ final class NodeProcess {
                         cluster.scenario().upkeep().repair(),
                         cluster.scenario().upkeep().budgetBytes(),
                         new RingSettings(
-                                cluster.scenario().turnover().leaseNanos(),
-                                Math.max(3, cluster.scenario().turnover().voters())));
+                                leaseNanos(), Math.max(3, cluster.scenario().turnover().voters())));
         this.agreement = agreement(parts.getFirst(), random);
         SimulatedAgreement part = agreement;
         AgreedState agreed =
@@ -92,6 +90,14 @@ final class NodeProcess {
                         disk,
                         store(disk, random.split(), "the log"),
                         first.environment());
+    }
+
+    /** In a quarter of the runs with random ring changes, each start configures another lease. */
+    private long leaseNanos() {
+        Scenario scenario = cluster.scenario();
+        long usual = scenario.turnover().leaseNanos();
+        boolean differs = scenario.turnover().changes() > 0 && scenario.seed() % 4 == 2;
+        return differs ? usual / 2 * (2 + Math.floorMod(clockOriginNanos, 4)) : usual;
     }
 
     private SimulatedStore store(StateDisk disk, SplittableRandom random, String what) {

@@ -1,6 +1,5 @@
 package coterie.replication.simulation;
 
-import coterie.replication.rollback.Life;
 import coterie.replication.rollback.Lives;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -23,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>What may be claimed then: the machine goes on under another incarnation, so no dot is issued
  * twice; and what was acknowledged or read is there at the end, as long as another replica holds
- * it. What may not: where the files keep their identity and no witness responds, the copy is
- * taken for current, so no read may count on earlier quorums. And a copy that is older than the
+ * it. What may not: where the files keep their identity and no witness responds, the copy is taken
+ * for current, so no read may count on earlier quorums. And a copy that is older than the
  * collection of a tombstone, or than the shortening of a context, brings back what was superseded:
  * such a copy is not put back here, nor while a collection may be under way.
  */
@@ -81,7 +80,9 @@ final class OldCopies {
             return null;
         }
         List<Machine> others =
-                cluster.machines().stream().filter(one -> one != machine && !one.isRetired()).toList();
+                cluster.machines().stream()
+                        .filter(one -> one != machine && !one.isRetired())
+                        .toList();
         if (machine.isRetired() || agreement == null) {
             copied = null;
             return null;
@@ -124,8 +125,13 @@ final class OldCopies {
             position =
                     process == null || machine.disks().haveForgotten()
                             ? Long.MAX_VALUE
-                            : process.engines().stream().mapToLong(one -> one.engine().position() + 1).sum();
-            members = process == null ? decoded(lives).others().keySet() : process.node().agreed().membership().states().keySet();
+                            : process.engines().stream()
+                                    .mapToLong(one -> one.engine().position() + 1)
+                                    .sum();
+            members =
+                    process == null
+                            ? decoded(lives).others().keySet()
+                            : process.node().agreed().membership().states().keySet();
             StateDisk agreed = machine.agreement();
             agreement = agreed == null ? null : new StateDisk(agreed.found());
             gone = gone();

@@ -3,7 +3,6 @@ package coterie.replication.simulation;
 import coterie.replication.agreed.Command;
 import coterie.replication.cluster.Decision;
 import coterie.ring.Membership;
-import coterie.ring.NodeId;
 import coterie.ring.RingChange;
 import coterie.ring.Undertaking;
 import java.util.ArrayList;
@@ -162,10 +161,11 @@ final class Operator {
     }
 
     private static boolean isMade(RingChange change, Membership now) {
-        NodeId departing = change.departing();
         return switch (change) {
             case RingChange.Leave _, RingChange.Remove _, RingChange.Replace _ ->
-                    departing != null && now.former().contains(departing);
+                    now.former().containsAll(change.departing());
+            case RingChange.Several several ->
+                    several.parts().stream().allMatch(part -> isMade(part, now));
             case RingChange.Join join ->
                     now.former().contains(join.subject())
                             || now.ring().member(join.subject()).isPresent();

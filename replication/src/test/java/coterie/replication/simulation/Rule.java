@@ -53,7 +53,7 @@ public enum Rule {
     REPAIR_COMES_TO_REST,
     /** What is owed for a hint that was given up is settled only when its target has caught up. */
     OWED_IS_PAID,
-    /** Only a node whose data directory was restored takes it for restored. */
+    /** Only a node that has lost data takes its directory for restored. */
     NO_FALSE_ACCUSATION,
 
     /** In a slot of the agreed log stands one entry, and it comes to the same at every node. */

@@ -128,7 +128,13 @@ final class Scribe implements Narrator {
 
     private boolean isLeftOut(NodeId to, Message message) {
         return switch (message) {
-            case Gossip _, Consensus _, RingReport _, LeaseGrant _, Position _, Remember _, Remembered _ ->
+            case Gossip _,
+                    Consensus _,
+                    RingReport _,
+                    LeaseGrant _,
+                    Position _,
+                    Remember _,
+                    Remembered _ ->
                     true;
             case RepairRequest<?> request ->
                     partition != null && !request.partition().equals(partition);

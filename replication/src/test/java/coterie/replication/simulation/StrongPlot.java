@@ -63,7 +63,8 @@ final class StrongPlot {
             if (machine != null) {
                 machine.start();
             }
-            cluster.schedule().after(random.nextLong(TURN_NANOS), "an old copy", () -> putBack(copies));
+            cluster.schedule()
+                    .after(random.nextLong(TURN_NANOS), "an old copy", () -> putBack(copies));
         }
     }
 

@@ -52,18 +52,23 @@ final class Wipes {
 
     /** Whether other replicas hold whatever was promised of what stands on these disks. */
     boolean isCovered(Machine victim, List<Integer> shards) {
+        return isCovered(victim, shards, List.of(victim));
+    }
+
+    /** The same if all of these machines are lost together. */
+    boolean isCovered(Machine victim, List<Integer> shards, List<Machine> lost) {
         return cluster.scenario().keys().stream()
                 .filter(key -> shards.contains(victim.disks().shardOf(key)))
-                .allMatch(key -> isCovered(victim, key));
+                .allMatch(key -> isCovered(victim, key, lost));
     }
 
     /** By those who are to hold it by each ring in force: others may be about to drop it. */
-    private boolean isCovered(Machine victim, Key key) {
+    private boolean isCovered(Machine victim, Key key, List<Machine> lost) {
         KeyHistory history = cluster.history(key);
         BitSet only = held(victim, key);
         only.and(cluster.promises(key).made());
         for (Machine other : cluster.machines()) {
-            if (other != victim
+            if (!lost.contains(other)
                     && other.durably(key) instanceof Held.Found(var record)
                     && record.verified()
                     && cluster.isToHold(other, key, record.copies())) {

@@ -14,6 +14,7 @@ import coterie.ring.Verdict;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -43,7 +44,9 @@ final class Wishes {
         List<Member> members = List.copyOf(now.ring().members());
         Member any = members.get(random.nextInt(members.size()));
         boolean isFull = members.size() >= cluster.scenario().turnover().mostMembers();
-        return switch (random.nextInt(10)) {
+        return switch (random.nextInt(13)) {
+            case 10, 11, 12 ->
+                    several(now, any.id(), members.get(random.nextInt(members.size())).id());
             case 0, 1, 2 -> isFull ? leave(now, any) : join();
             case 3, 4 -> leave(now, any);
             case 5 -> dead(now, new RingChange.Remove(any.id(), false));
@@ -60,10 +63,10 @@ final class Wishes {
 
     /** The same, with another newcomer. */
     Wanted again(Wanted wanted) {
-        NodeId departing = wanted.change().departing();
-        if (departing == null) {
+        if (wanted.change().departing().isEmpty()) {
             return wanted;
         }
+        NodeId departing = wanted.change().departing().getFirst();
         Machine newcomer = newcomer();
         return new Wanted(
                 new RingChange.Replace(departing, shaped(newcomer.id()), wanted.isDead()),
@@ -131,16 +134,31 @@ final class Wishes {
 
     /** Kills whom it removes, for good. */
     private @Nullable Wanted dead(Membership now, RingChange change) {
-        NodeId departing = change.departing();
-        if (departing == null || !cluster.chronicle().isFounded() || !isGranted(now, change)) {
+        List<Machine> victims = change.departing().stream().map(cluster::machine).toList();
+        if (!cluster.chronicle().isFounded()
+                || !isGranted(now, change)
+                || !cluster.hasMajorityBut(victims)
+                || !victims.stream()
+                        .allMatch(victim -> wipes.isCovered(victim, allDisks(victim), victims))) {
             return null;
         }
-        Machine victim = cluster.machine(departing);
-        if (!cluster.hasMajorityBut(victim) || !wipes.isCovered(victim, allDisks(victim))) {
-            return null;
-        }
-        victim.giveUp();
+        victims.forEach(Machine::giveUp);
         return new Wanted(change, null, true);
+    }
+
+    /** Two members leave, are removed or are reshaped together. */
+    private @Nullable Wanted several(Membership now, NodeId one, NodeId other) {
+        if (one.equals(other)) {
+            return null;
+        }
+        Function<Function<NodeId, RingChange>, RingChange> both =
+                part -> RingChange.of(List.of(part.apply(one), part.apply(other)));
+        // Two dead replicas of a strong key need an operator who accepts the loss.
+        return switch (random.nextInt(cluster.hasStrongKeys() ? 2 : 4)) {
+            case 0 -> alive(now, both.apply(id -> new RingChange.Leave(id, false)), null);
+            case 1 -> alive(now, both.apply(id -> new RingChange.Reshape(shaped(id))), null);
+            default -> dead(now, both.apply(id -> new RingChange.Remove(id, false)));
+        };
     }
 
     private static List<Integer> allDisks(Machine machine) {
@@ -163,13 +181,14 @@ final class Wishes {
 
     /** A change has ended; whom it gave up may come back one day, and find that it is nobody. */
     void over(Wanted wanted) {
-        NodeId departing = wanted.change().departing();
-        if (departing != null && wanted.isDead() && random.nextInt(3) == 0) {
-            cluster.schedule()
-                    .after(
-                            random.nextLong(LONGEST_ABSENCE_NANOS),
-                            departing + " comes back",
-                            () -> cluster.machine(departing).comeBack());
+        for (NodeId departing : wanted.change().departing()) {
+            if (wanted.isDead() && random.nextInt(3) == 0) {
+                cluster.schedule()
+                        .after(
+                                random.nextLong(LONGEST_ABSENCE_NANOS),
+                                departing + " comes back",
+                                () -> cluster.machine(departing).comeBack());
+            }
         }
     }
 }

@@ -80,7 +80,8 @@ class LockExpiryTest {
 
         troupe.pass(1_900);
         assertThat(take("n3", "bob")).isEqualTo(new LockOutcome.Locked("ann"));
-        assertThat(ask("n4", new LockRequest.Show(NAME))).isEqualTo(new LockOutcome.Holder("ann", 1, TTL));
+        assertThat(ask("n4", new LockRequest.Show(NAME)))
+                .isEqualTo(new LockOutcome.Holder("ann", 1, TTL));
 
         troupe.pass(200);
         assertThat(ask("n4", new LockRequest.Show(NAME))).isEqualTo(LockOutcome.Free.FREE);

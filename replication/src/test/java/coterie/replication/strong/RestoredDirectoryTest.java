@@ -69,7 +69,8 @@ class RestoredDirectoryTest {
     @Test
     void withoutPositionsTheSameSnapshotLosesAnAcknowledgedWrite() {
         troupe.onArrival((_, message) ->
-                !(message instanceof Position || (message instanceof Remember told && told.life() != 0)));
+                !(message instanceof Position
+                        || (message instanceof Remember told && told.life() != 0)));
 
         restoreSnapshotOfN1AfterAWriteThrough("n2");
 
@@ -106,7 +107,9 @@ class RestoredDirectoryTest {
         assertThat(read(troupe, "n1", "k")).isEqualTo("new");
     }
 
-    /** The documented limit, which also shows that the test above depends on the files' identity. */
+    /**
+     * The documented limit, which also shows that the test above depends on the files' identity.
+     */
     @Test
     void aBlockLevelRollbackGoesUndetectedWhileItsOnlyWitnessIsDown() {
         restoreN1WhileItsOnlyWitnessIsDown(false);

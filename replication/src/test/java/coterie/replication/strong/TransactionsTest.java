@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.Troupe;
 import coterie.replication.api.Failure;
+import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.SnapshotOutcome;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.api.StrongOutcome;
@@ -26,6 +27,7 @@ import coterie.replication.register.Intent;
 import coterie.replication.register.State;
 import coterie.replication.register.Version;
 import coterie.replication.shard.Event;
+import coterie.replication.shard.NoRoom;
 import coterie.replication.transaction.Cleanup;
 import coterie.replication.transaction.Transactions;
 import coterie.ring.Key;
@@ -385,9 +387,15 @@ class TransactionsTest {
                     };
             StrongKeys node = troupe.node(ALL.get(i % 3)).strongKeys();
             if (i % 10 == 9) {
-                node.strong(new StrongRequest(key("hot"), StrongTroupe.write("" + i, null), null, TIMEOUT_NANOS), note::accept);
+                node.strong(
+                        new StrongRequest(
+                                key("hot"), StrongTroupe.write("" + i, null), null, TIMEOUT_NANOS),
+                        note::accept);
             } else {
-                node.transact(new TransactionRequest("t" + i, List.of(put("hot", "" + i)), null, TIMEOUT_NANOS), note::accept);
+                node.transact(
+                        new TransactionRequest(
+                                "t" + i, List.of(put("hot", "" + i)), null, TIMEOUT_NANOS),
+                        note::accept);
             }
             troupe.pass(4);
         }
@@ -395,6 +403,31 @@ class TransactionsTest {
 
         assertThat(outcomes).hasSize(requests).noneMatch(Failure.class::isInstance);
         // A request reaches the proposer a few milliseconds earlier or later, by its kind and node.
-        assertThat(IntStream.range(0, requests)).allMatch(place -> Math.abs(served.get(place) - place) <= 6);
+        assertThat(IntStream.range(0, requests))
+                .allMatch(place -> Math.abs(served.get(place) - place) <= 6);
+    }
+
+    /** Clean-ups, repairs and archiving all read their registers in such rounds. */
+    @Test
+    void aRoundDoesNotKeepALargeRegisterWhileTheNodeHasNoRoom() {
+        String proposer = StrongTroupe.primaries(troupe, "large").getFirst();
+        change(troupe, proposer, "large", "x".repeat(1 << 20));
+        troupe.stop(proposer);
+        StrongTroupe.start(troupe, proposer);
+        Runnable free = NoRoom.in(troupe.node(proposer));
+        List<RegisterOutcome> outcomes = new ArrayList<>();
+        StrongRequest cleanUp =
+                new StrongRequest(
+                        key("large"),
+                        new StrongRequest.Resolve(new Version(1, 1), false),
+                        null,
+                        TIMEOUT_NANOS);
+
+        troupe.node(proposer).step(cleanUp, outcomes::add);
+        troupe.pass(1_000);
+        assertThat(outcomes).isEmpty();
+
+        free.run();
+        assertThat(first(troupe, outcomes)).isNotInstanceOf(Failure.class);
     }
 }

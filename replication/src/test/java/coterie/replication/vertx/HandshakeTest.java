@@ -84,7 +84,7 @@ class HandshakeTest {
                                 + "03"
                                 + "683a32"
                                 + "00010000"
-                                + "0000000000000003"
+                                + "000000000000000b"
                                 + "00"
                                 + "0000000000000000"
                                 + "00");
@@ -352,7 +352,8 @@ class HandshakeTest {
         assertThat(RawPeer.handshake(fixture.settings(N1)).answer(N2, welcome, 0, welcome.length))
                 .isEqualTo(
                         new Handshake.Refused(
-                                RefusalReason.OTHER_NODE, "node n3 responded where n2 was expected"));
+                                RefusalReason.OTHER_NODE,
+                                "node n3 responded where n2 was expected"));
     }
 
     @Test
@@ -384,5 +385,22 @@ class HandshakeTest {
             assertThat(log.log("h" + i, RefusalReason.UNKNOWN_NODE, "node x")).isTrue();
         }
         assertThat(log.log("h", RefusalReason.UNKNOWN_NODE, "node x")).isTrue();
+    }
+
+    @Test
+    void rejectsVersion020OnceTheClusterUsesTheNewestFormat() throws Exception {
+        String hello = HexFormat.of().formatHex(helloOf(fixture.settings(N2)));
+        int features = hello.lastIndexOf("%016x".formatted(Greeting.FEATURES));
+        byte[] old = HexFormat.of().parseHex(hello);
+        old[features / 2 + Long.BYTES - 1] = (byte) (Greeting.OWN_IDS | Greeting.DISKS);
+        PeerSettings settings = fixture.settings(N1);
+        Peers peers = new Peers(settings, new TransportCounters());
+        Handshake handshake =
+                new Handshake(settings, peers, 1, () -> List.of(7L), () -> Epoch.FIRST);
+        assertThat(handshake.judge(old, 0, old.length)).isInstanceOf(Handshake.Accepted.class);
+
+        peers.useNewestFormat();
+
+        assertThat(handshake.judge(old, 0, old.length)).asString().contains("INCOMPATIBLE_VERSION");
     }
 }

@@ -68,6 +68,10 @@ class OutboxTest {
                             Duration.ofSeconds(10));
             Outbox outbox = new Outbox(loop, limits, counters);
             for (int i = 0; i < FRAMES; i++) {
+                assertThat(outbox.isCongested())
+                        .isEqualTo(
+                                (FRAMES + 1 - i) * frame - 1
+                                        < FrameReader.HEADER_BYTES + limits.frameBytes());
                 assertThat(outbox.add(PING)).isTrue();
             }
             assertThat(outbox.add(PING)).isFalse();

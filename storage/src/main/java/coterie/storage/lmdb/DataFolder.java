@@ -103,6 +103,11 @@ public final class DataFolder implements AutoCloseable {
 
     /** From now on older programs refuse the folder, since it may hold what they would drop. */
     public void finishUpgrade() throws IOException {
+        label = label.renew(path, FolderLabel.FORMAT_OF_SECOND_RELEASE);
+    }
+
+    /** From now on version 0.2.0 rejects the directory, since it would skip metadata commands. */
+    public void useNewestFormat() throws IOException {
         label = label.renew(path, FolderLabel.FORMAT);
     }
 

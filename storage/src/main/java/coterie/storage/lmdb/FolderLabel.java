@@ -29,12 +29,15 @@ record FolderLabel(
 
     static final String FILE_NAME = "coterie.folder";
 
+    /** The newest format. Its cluster metadata may have format 5. */
+    static final int FORMAT = 4;
+
     /**
      * The version of the folder's layout that this program writes, and the newest that it reads.
      * Format 1 is that of shards without a commit log, format 2 of those without cells; an older
      * program would drop what it does not know.
      */
-    static final int FORMAT = 3;
+    static final int FORMAT_OF_SECOND_RELEASE = 3;
 
     /** The format that a directory keeps while version 0.1.0 may have to open it again. */
     static final int FORMAT_OF_FIRST_RELEASE = 2;

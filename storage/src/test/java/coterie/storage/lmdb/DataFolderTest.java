@@ -13,6 +13,7 @@ import coterie.storage.lmdb.FolderRefusedException.Reason;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -141,7 +142,7 @@ final class DataFolderTest {
         assertRefused(
                 () -> open(CLUSTER, N1, SETTINGS),
                 Reason.NEWER_FORMAT,
-                "has format 4, but this version supports only formats up to");
+                "has format 5, but this version supports only formats up to");
     }
 
     @Test
@@ -208,5 +209,24 @@ final class DataFolderTest {
             }
             return folder.incarnations();
         }
+    }
+
+    private long fileIdentity() throws IOException {
+        try (DataFolder folder = open(CLUSTER, N1, SETTINGS)) {
+            return folder.fileIdentity();
+        }
+    }
+
+    @Test
+    void theIdentityOfItsFilesSurvivesRestartsAndRenamingButNotCopying() throws IOException {
+        long original = fileIdentity();
+        Files.move(Files.move(path(), parent.resolve("elsewhere")), path());
+        assertThat(fileIdentity()).isEqualTo(original);
+
+        Path lock = path().resolve(ClaimedFolder.LOCK_NAME);
+        Path copy = Files.copy(lock, parent.resolve("copy"), StandardCopyOption.COPY_ATTRIBUTES);
+        Files.move(copy, lock, StandardCopyOption.REPLACE_EXISTING);
+
+        assertThat(fileIdentity()).isNotEqualTo(original);
     }
 }
