@@ -3,8 +3,12 @@ package coterie.cli;
 import coterie.config.Configuration;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
+import coterie.telemetry.Logging;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -22,13 +26,16 @@ final class NodeOptions {
             description = "a YAML file with settings (default: $COTERIE_CONFIG)")
     private @Nullable Path file;
 
+    private boolean logsJson;
+
     SettingSources sources() {
         SettingSources sources = new SettingSources();
         String environment = System.getenv("COTERIE_CONFIG");
         if (file != null || environment != null) {
             sources.file(file != null ? file : Path.of(environment));
         }
-        sources.environment(System.getenv(), NodeOptions::warn);
+        List<String> warnings = new ArrayList<>(sources.fileWarnings());
+        sources.environment(System.getenv(), warnings::add);
         for (Setting setting : Setting.values()) {
             Object value =
                     command.commandLine()
@@ -38,17 +45,32 @@ final class NodeOptions {
                 sources.flag(setting, value.toString());
             }
         }
+        logsJson =
+                command.name().equals("serve") && "json".equals(sources.text(Setting.LOG_FORMAT));
+        if (logsJson) {
+            Logging.useJson();
+        }
+        warnings.forEach(this::warn);
         return sources;
     }
 
     /** Checked, and with its warnings printed. */
     Configuration configuration() {
         Configuration configuration = Configuration.from(sources());
-        configuration.warnings().forEach(NodeOptions::warn);
+        configuration.warnings().forEach(this::warn);
         return configuration;
     }
 
-    private static void warn(String warning) {
-        System.err.println("coterie: warning: " + warning);
+    /** Whether standard error is a JSON log, so that no plain text may be printed there. */
+    boolean logsJson() {
+        return logsJson;
+    }
+
+    private void warn(String warning) {
+        if (logsJson) {
+            LoggerFactory.getLogger(NodeOptions.class).warn(warning);
+        } else {
+            System.err.println("coterie: warning: " + warning);
+        }
     }
 }

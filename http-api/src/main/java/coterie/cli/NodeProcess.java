@@ -95,7 +95,11 @@ final class NodeProcess {
                                         try {
                                             ending.run();
                                         } catch (InterruptedException | RuntimeException e) {
-                                            System.err.println("coterie: while stopping: " + e);
+                                            System.getLogger(NodeProcess.class.getName())
+                                                    .log(
+                                                            System.Logger.Level.ERROR,
+                                                            "the node did not stop cleanly",
+                                                            e);
                                             status.compareAndSet(
                                                     ExitStatus.DONE.code(),
                                                     ExitStatus.FAILED.code());

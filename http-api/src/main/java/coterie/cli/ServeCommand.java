@@ -9,6 +9,8 @@ import coterie.telemetry.Logging;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -53,12 +55,22 @@ final class ServeCommand implements Subcommand {
             return 0;
         } catch (StartException | RuntimeException e) {
             end.status(ExitStatus.FAILED);
-            throw e;
+            if (!node.logsJson()) {
+                throw e;
+            }
+            LoggerFactory.getLogger(ServeCommand.class).error(e.getMessage(), e);
+            return ExitStatus.FAILED.code();
         }
     }
 
-    private static void leave(Farewell farewell, NodeProcess.End end) {
-        System.err.println("coterie: " + farewell.words());
+    private void leave(Farewell farewell, NodeProcess.End end) {
+        if (node.logsJson()) {
+            LoggerFactory.getLogger(ServeCommand.class)
+                    .atLevel(farewell.kind() == Farewell.Kind.IN_ORDER ? Level.INFO : Level.ERROR)
+                    .log(farewell.words());
+        } else {
+            System.err.println("coterie: " + farewell.words());
+        }
         end.status(
                 switch (farewell.kind()) {
                     case IN_ORDER -> ExitStatus.DONE;

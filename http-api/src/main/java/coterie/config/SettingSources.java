@@ -1,11 +1,5 @@
 package coterie.config;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.dataformat.yaml.YAMLFactory;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -13,7 +7,6 @@ import java.util.EnumMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -37,6 +30,7 @@ public final class SettingSources {
 
     private final Map<Setting, Given> given = new EnumMap<>(Setting.class);
     private final Set<String> mistakes = new LinkedHashSet<>();
+    private final Set<String> fileWarnings = new LinkedHashSet<>();
 
     /**
      * A value as somebody gave it.
@@ -52,81 +46,25 @@ public final class SettingSources {
      * @throws InvalidSettingException where it cannot be read as YAML; other mistakes are noted
      */
     public SettingSources file(Path path) {
-        try (JsonParser yaml = new YAMLFactory().createParser(Files.readString(path))) {
-            JsonToken first = yaml.nextToken();
-            if (first == JsonToken.START_OBJECT) {
-                names("", yaml, path.toString());
-            } else if (first != null && first != JsonToken.VALUE_NULL) {
-                throw new InvalidSettingException(
-                        "config file " + path + " is not a mapping of names to values");
-            }
-        } catch (JsonProcessingException e) {
-            throw new InvalidSettingException(
-                    "config file "
-                            + path
-                            + (e.getLocation() == null ? "" : ":" + e.getLocation().getLineNr())
-                            + " is not YAML: "
-                            + e.getOriginalMessage());
-        } catch (IOException e) {
-            throw new InvalidSettingException(
-                    "config file " + path + " cannot be read: " + FileProblem.reason(e));
-        }
+        SettingsFile.read(path, this);
         return this;
     }
 
-    private void names(String prefix, JsonParser yaml, String file) throws IOException {
-        while (yaml.nextToken() == JsonToken.FIELD_NAME) {
-            String name = prefix + yaml.currentName();
-            String origin = file + ":" + yaml.currentTokenLocation().getLineNr();
-            JsonToken value = yaml.nextToken();
-            Setting setting = Setting.named(name);
-            if (setting != null) {
-                String text = text(setting, yaml);
-                if (text == null) {
-                    mistakes.add(
-                            name
-                                    + " in "
-                                    + origin
-                                    + " has no single value: it must be "
-                                    + Range.of(setting).plain());
-                } else {
-                    given.put(setting, new Given(text, origin));
-                }
-            } else if (value == JsonToken.START_OBJECT) {
-                names(name + ".", yaml, file);
-            } else {
-                note(unknown(name, origin));
-                yaml.skipChildren();
-            }
-        }
+    void set(Setting setting, String text, String origin) {
+        given.put(setting, new Given(text, origin));
     }
 
-    private static @Nullable String text(Setting setting, JsonParser yaml) throws IOException {
-        if (setting == Setting.CLUSTER && yaml.currentToken() == JsonToken.START_OBJECT) {
-            List<String> members = new ArrayList<>();
-            while (yaml.nextToken() == JsonToken.FIELD_NAME) {
-                String member = yaml.currentName();
-                yaml.nextToken();
-                members.add(member + "=" + Objects.toString(text(setting, yaml), ""));
-            }
-            return String.join(",", members);
-        }
-        return switch (yaml.currentToken()) {
-            case VALUE_STRING -> yaml.getText();
-            // YAML makes something else of the zone 'no' and of the id '007'.
-            case VALUE_TRUE, VALUE_FALSE, VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT ->
-                    setting.isText() ? yaml.getText() : meaning(yaml);
-            case null, default -> {
-                yaml.skipChildren();
-                yield null;
-            }
-        };
+    void unset(Setting setting) {
+        given.remove(setting);
     }
 
-    private static String meaning(JsonParser yaml) throws IOException {
-        return yaml.currentToken().isNumeric()
-                ? yaml.getNumberValue().toString()
-                : Boolean.toString(yaml.getBooleanValue());
+    void warn(String warning) {
+        fileWarnings.add(warning);
+    }
+
+    /** What the file says that cannot be honoured, but does not prevent a start. */
+    public List<String> fileWarnings() {
+        return List.copyOf(fileWarnings);
     }
 
     /**

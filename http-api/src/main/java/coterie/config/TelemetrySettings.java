@@ -9,14 +9,16 @@ import org.jspecify.annotations.Nullable;
  * What a node tells of its work, and where.
  *
  * @param auditFile null where the audit log goes to standard error alone
- * @param traces where traces go, or null for none
+ * @param traces where traces go, or null to leave that to the OTEL_* variables
+ * @param isPercentGiven whether {@code tracedPercent} overrides OTEL_TRACES_SAMPLER
  */
 public record TelemetrySettings(
         String level,
         boolean isJson,
         @Nullable Path auditFile,
         @Nullable String traces,
-        int tracedPercent) {
+        int tracedPercent,
+        boolean isPercentGiven) {
 
     static TelemetrySettings read(SettingValues values) {
         String traces = values.sources().text(Setting.TRACES_ENDPOINT);
@@ -30,7 +32,8 @@ public record TelemetrySettings(
                 values.word(Setting.LOG_FORMAT, "text", "json").equals("json"),
                 values.path(Setting.LOG_AUDIT_FILE),
                 traces,
-                values.number(Setting.TRACES_PERCENT));
+                values.number(Setting.TRACES_PERCENT),
+                values.sources().has(Setting.TRACES_PERCENT));
     }
 
     private static boolean isUrl(String text) {

@@ -24,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.slf4j.LoggerFactory;
+import org.slf4j.bridge.SLF4JBridgeHandler;
 
 /**
  * Sets Logback up in code, which spares each command an XML parser. Logs go to standard error,
@@ -65,19 +66,30 @@ public final class Logging extends ContextAwareBase implements Configurator {
      * @throws IOException where the audit file cannot be written
      */
     public static void follow(TelemetrySettings settings) throws IOException {
+        // OpenTelemetry logs through java.util.logging, which would print its own format.
+        SLF4JBridgeHandler.removeHandlersForRootLogger();
+        SLF4JBridgeHandler.install();
         if (hasOwnFile()) {
             return;
         }
         LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
         level(settings.level());
         if (settings.isJson()) {
-            Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
-            root.detachAppender("stderr");
-            root.addAppender(standardError(context, true));
+            useJson();
         }
         Path audit = settings.auditFile();
         if (audit != null) {
             context.getLogger(AUDIT).addAppender(daily(context, audit, settings.isJson()));
+        }
+    }
+
+    /** From now on standard error gets one JSON object per line. */
+    public static void useJson() {
+        if (!hasOwnFile()) {
+            LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
+            Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
+            root.detachAppender("stderr");
+            root.addAppender(standardError(context, true));
         }
     }
 

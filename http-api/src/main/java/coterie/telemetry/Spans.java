@@ -10,12 +10,7 @@ import io.opentelemetry.api.trace.Tracer;
 import io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator;
 import io.opentelemetry.context.Context;
 import io.opentelemetry.context.propagation.TextMapGetter;
-import io.opentelemetry.exporter.otlp.http.trace.OtlpHttpSpanExporter;
-import io.opentelemetry.sdk.resources.Resource;
 import io.opentelemetry.sdk.trace.SdkTracerProvider;
-import io.opentelemetry.sdk.trace.export.BatchSpanProcessor;
-import io.opentelemetry.sdk.trace.samplers.Sampler;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -52,28 +47,13 @@ public final class Spans implements AutoCloseable {
 
     /** Null where no traces are wanted. */
     public static @Nullable Spans of(TelemetrySettings settings, NodeId self) {
-        String endpoint = settings.traces();
-        return endpoint == null ? null : new Spans(endpoint, settings.tracedPercent(), self);
+        SdkTracerProvider provider = TraceExport.provider(settings, self);
+        return provider == null ? null : new Spans(provider, self);
     }
 
-    private Spans(String endpoint, int percent, NodeId self) {
+    private Spans(SdkTracerProvider provider, NodeId self) {
         this.self = self;
-        this.provider =
-                SdkTracerProvider.builder()
-                        .addResource(
-                                Resource.builder()
-                                        .put("service.name", "coterie")
-                                        .put("service.instance.id", self.value())
-                                        .build())
-                        .setSampler(Sampler.parentBased(Sampler.traceIdRatioBased(percent / 100.0)))
-                        .addSpanProcessor(
-                                BatchSpanProcessor.builder(
-                                                OtlpHttpSpanExporter.builder()
-                                                        .setEndpoint(endpoint)
-                                                        .build())
-                                        .setScheduleDelay(Duration.ofSeconds(1))
-                                        .build())
-                        .build();
+        this.provider = provider;
         this.tracer = provider.get("coterie");
     }
 

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -56,15 +57,24 @@ final class NodeUnderTest implements AutoCloseable {
 
     /** Starts one whose Java is told more. */
     static NodeUnderTest start(Path folder, List<String> javaOptions, String... arguments) {
+        return start(folder, javaOptions, Map.of(), arguments);
+    }
+
+    static NodeUnderTest start(
+            Path folder,
+            List<String> javaOptions,
+            Map<String, String> variables,
+            String... arguments) {
         List<String> command = new ArrayList<>(ArchivedClasses.java());
         command.addAll(javaOptions);
         command.add("coterie.cli.Main");
         command.addAll(List.of(arguments));
         try {
             Path errors = Files.createTempFile(folder, "stderr", ".txt");
+            ProcessBuilder builder = new ProcessBuilder(command);
+            builder.environment().putAll(variables);
             Process process =
-                    new ProcessBuilder(command)
-                            .redirectError(errors.toFile())
+                    builder.redirectError(errors.toFile())
                             .redirectInput(new File("/dev/null"))
                             .start();
             return new NodeUnderTest(process, errors, String.join(" ", arguments));
