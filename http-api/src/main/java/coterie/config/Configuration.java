@@ -6,6 +6,7 @@ import coterie.security.Certificates;
 import coterie.storage.lmdb.ClaimedFolder;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -31,7 +32,15 @@ public record Configuration(Identity identity, Settings settings, List<String> w
         List<String> warnings = new ArrayList<>();
         Certificates.Source tls = settings.security().tls();
         if (identity != null && tls != null) {
-            var _ = values.file(Setting.TLS_CERT, _ -> Certificates.read(tls, identity.id()));
+            Certificates read =
+                    values.file(Setting.TLS_CERT, _ -> Certificates.read(tls, identity.id()));
+            if (read != null && read.expiry().isBefore(Instant.now())) {
+                warnings.add(
+                        tls.httpCert()
+                                + " expired at "
+                                + read.expiry()
+                                + ", so clients will reject it");
+            }
         }
         boolean isGuarded = sources.has(Setting.TLS_CERT) || sources.has(Setting.SECRET_FILE);
         if (identity != null && !isGuarded && !settings.security().isInsecure()) {

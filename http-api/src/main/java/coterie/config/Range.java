@@ -54,7 +54,8 @@ public record Range(long least, long most, String text) {
             case LIMITS_BYTES -> new Range(1 << 20, Long.MAX_VALUE, "`auto`, or at least `1MiB`");
             case LIMITS_CLIENT_PERCENT -> numbers(1, 100);
             case LIMITS_LISTING_KEYS -> numbers(1, ListRequest.MAX_LIMIT);
-            case TLS_CERT, TLS_KEY, TLS_CA, TLS_CLIENT_CA -> words("a PEM file");
+            case TLS_CERT, TLS_KEY, TLS_CA, TLS_HTTP_CERT, TLS_HTTP_KEY, TLS_CLIENT_CA ->
+                    words("a PEM file");
             case TLS_MIN_VERSION -> words("`1.3` or `1.2`");
             case SECRET_FILE, ROOT_TOKEN_FILE ->
                     words("a file of " + Secrets.LEAST_LENGTH + " or more characters");

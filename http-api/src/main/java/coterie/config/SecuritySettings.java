@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,7 +48,8 @@ public record SecuritySettings(
     private static Certificates.@Nullable Source tls(SettingValues values) {
         boolean allowsOlder = values.word(Setting.TLS_MIN_VERSION, "1.3", "1.2").equals("1.2");
         List<Setting> needed = List.of(Setting.TLS_CERT, Setting.TLS_KEY, Setting.TLS_CA);
-        if (values.sources().has(Setting.TLS_CLIENT_CA)
+        if (Stream.of(Setting.TLS_CLIENT_CA, Setting.TLS_HTTP_CERT, Setting.TLS_HTTP_KEY)
+                        .anyMatch(values.sources()::has)
                 || needed.stream().anyMatch(values.sources()::has)) {
             needed.stream()
                     .filter(one -> !values.sources().has(one))
@@ -56,16 +58,15 @@ public record SecuritySettings(
                                     one, "is missing: TLS needs tls.cert, tls.key and tls.ca"));
         }
         Path cert = certificates(values, Setting.TLS_CERT);
-        Path key =
-                values.file(
-                        Setting.TLS_KEY,
-                        file -> {
-                            var _ =
-                                    cert == null
-                                            ? Files.size(file)
-                                            : Pem.keys(Pem.certificates(cert), file);
-                            return file;
-                        });
+        Path key = key(values, Setting.TLS_KEY, cert);
+        boolean hasHttpCert = values.sources().has(Setting.TLS_HTTP_CERT);
+        if (hasHttpCert != values.sources().has(Setting.TLS_HTTP_KEY)) {
+            values.refuse(
+                    hasHttpCert ? Setting.TLS_HTTP_KEY : Setting.TLS_HTTP_CERT,
+                    "is missing: tls.http-cert and tls.http-key must be given together");
+        }
+        Path httpCert = certificates(values, Setting.TLS_HTTP_CERT);
+        Path httpKey = key(values, Setting.TLS_HTTP_KEY, httpCert);
         Path ca = certificates(values, Setting.TLS_CA);
         Path clientCa = certificates(values, Setting.TLS_CLIENT_CA);
         return cert == null || key == null || ca == null
@@ -74,8 +75,22 @@ public record SecuritySettings(
                         cert,
                         key,
                         ca,
+                        httpCert == null || httpKey == null ? cert : httpCert,
+                        httpCert == null || httpKey == null ? key : httpKey,
                         clientCa,
                         allowsOlder ? List.of("TLSv1.3", "TLSv1.2") : List.of("TLSv1.3"));
+    }
+
+    private static @Nullable Path key(SettingValues values, Setting setting, @Nullable Path cert) {
+        return values.file(
+                setting,
+                file -> {
+                    var _ =
+                            cert == null
+                                    ? Files.size(file)
+                                    : Pem.keys(Pem.certificates(cert), file);
+                    return file;
+                });
     }
 
     private static @Nullable Path certificates(SettingValues values, Setting setting) {

@@ -61,7 +61,7 @@ public enum Setting {
             Topic.STORAGE,
             null,
             "the number of storage shards, fixed when the data directory is created (default: cores"
-                    + " minus one)"),
+                    + " minus one, at most 16)"),
     STORAGE_RESERVE(
             "storage.reserve",
             Topic.STORAGE,
@@ -172,6 +172,12 @@ public enum Setting {
             Topic.SECURITY,
             null,
             "the CAs that sign this cluster's nodes and nothing else"),
+    TLS_HTTP_CERT(
+            "tls.http-cert",
+            Topic.SECURITY,
+            null,
+            "a separate certificate chain for the client port (default: tls.cert)"),
+    TLS_HTTP_KEY("tls.http-key", Topic.SECURITY, null, "the private key of tls.http-cert"),
     TLS_CLIENT_CA("tls.client-ca", Topic.SECURITY, null, "the CAs that sign client certificates"),
     TLS_MIN_VERSION("tls.min-version", Topic.SECURITY, "1.3", "the minimum TLS version"),
     SECRET_FILE(

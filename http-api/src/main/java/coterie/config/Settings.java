@@ -51,11 +51,22 @@ public record Settings(
      * The store's settings.
      *
      * @param syncInterval between two syncs in {@link Durability#ASYNC}
-     * @param shards at the data folder's birth, or empty for one for each core but one
+     * @param shards at the data folder's birth, or empty for the default
      * @param reserveBytes kept for deletes, per shard
      */
     public record Storage(
-            Durability durability, Duration syncInterval, OptionalInt shards, long reserveBytes) {}
+            Durability durability, Duration syncInterval, OptionalInt shards, long reserveBytes) {
+
+        /**
+         * A container sees all cores of its host, and each shard costs threads, memory and disk.
+         */
+        static final int MAX_DEFAULT_SHARDS = 16;
+
+        /** The shards of a new data directory, if so many cores are available for event loops. */
+        public int shardsFor(int cores) {
+            return shards.orElse(Math.min(cores, MAX_DEFAULT_SHARDS));
+        }
+    }
 
     /**
      * What a client may store.

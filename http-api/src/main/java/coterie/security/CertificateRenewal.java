@@ -57,16 +57,14 @@ public final class CertificateRenewal {
             present = next;
             inUse = found;
             lastTrouble = "";
-            LOG.info(
-                    "new connections use a certificate that expires at {}",
-                    next.own().getNotAfter().toInstant());
+            LOG.info("new connections use a certificate that expires at {}", next.expiry());
             return true;
         } catch (IOException e) {
             if (!lastTrouble.equals(e.toString())) {
                 lastTrouble = e.toString();
                 LOG.warn(
-                        "{} was not loaded, and the previous certificate remains in use: {}",
-                        source.cert(),
+                        "{} were not loaded, and the previous certificates remain in use: {}",
+                        source.files(),
                         lastTrouble);
             }
             return false;

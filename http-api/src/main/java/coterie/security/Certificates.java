@@ -8,11 +8,13 @@ import io.vertx.core.net.ServerSSLOptions;
 import io.vertx.core.net.TrustOptions;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManagerFactory;
@@ -22,21 +24,39 @@ import org.jspecify.annotations.Nullable;
 /**
  * A node's certificate and whom it trusts, as its files held them at one moment.
  *
+ * @param expiry of the first to expire, if the client port has its own certificate
  * @param clients trusts those who sign clients' certificates, or null where clients have none
  */
 public record Certificates(
-        X509Certificate own,
+        Instant expiry,
         KeyManagerFactory keys,
+        KeyManagerFactory httpKeys,
         TrustManagerFactory peers,
         @Nullable TrustManagerFactory clients,
         List<String> protocols) {
 
-    /** Where they are read from. */
+    private static final String SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
+    private static final String CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
+    private static final String ANY_USAGE = "2.5.29.37.0";
+
+    /**
+     * Where they are read from.
+     *
+     * @param httpCert for the client port; may be the same as {@code cert}
+     */
     public record Source(
-            Path cert, Path key, Path ca, @Nullable Path clientCa, List<String> protocols) {
+            Path cert,
+            Path key,
+            Path ca,
+            Path httpCert,
+            Path httpKey,
+            @Nullable Path clientCa,
+            List<String> protocols) {
 
         List<Path> files() {
-            return clientCa == null ? List.of(cert, key, ca) : List.of(cert, key, ca, clientCa);
+            return Stream.of(cert, key, ca, httpCert, httpKey, clientCa == null ? ca : clientCa)
+                    .distinct()
+                    .toList();
         }
     }
 
@@ -46,20 +66,19 @@ public record Certificates(
      * @throws IOException saying why the node cannot use them
      */
     public static Certificates read(Source source, NodeId node) throws IOException {
-        List<X509Certificate> chain = Pem.certificates(source.cert());
-        Set<String> names = PeerGuard.namesOf(chain.getFirst());
-        if (!names.contains(node.value())) {
+        List<X509Certificate> chain = Pem.chain(Pem.certificates(source.cert()));
+        if (!PeerGuard.names(chain.getFirst(), node)) {
             throw new IOException(
                     "it names "
-                            + names
-                            + ", but must have "
-                            + node
+                            + PeerGuard.namesOf(chain.getFirst())
+                            + ", but must have %1$s, %1$s.DOMAIN or *.DOMAIN".formatted(node)
                             + " as its CN or as a DNS name");
         }
         TrustManagerFactory peers = Pem.authorities(source.ca());
         try {
             X509TrustManager trust = (X509TrustManager) peers.getTrustManagers()[0];
             chain.getFirst().checkValidity();
+            requireBothUsages(chain.getFirst());
             trust.checkServerTrusted(chain.toArray(X509Certificate[]::new), "UNKNOWN");
             trust.checkClientTrusted(chain.toArray(X509Certificate[]::new), "UNKNOWN");
         } catch (CertificateException e) {
@@ -74,19 +93,39 @@ public record Certificates(
         if (clientCa != null) {
             refuseCommonAuthority(source.ca(), clientCa);
         }
+        List<X509Certificate> http = Pem.chain(Pem.certificates(source.httpCert()));
         return new Certificates(
-                chain.getFirst(),
+                Collections.min(
+                                List.of(
+                                        chain.getFirst().getNotAfter(),
+                                        http.getFirst().getNotAfter()))
+                        .toInstant(),
                 Pem.keys(chain, source.key()),
+                Pem.keys(http, source.httpKey()),
                 peers,
                 clientCa == null ? null : Pem.authorities(clientCa),
                 source.protocols());
+    }
+
+    private static void requireBothUsages(X509Certificate certificate)
+            throws IOException, CertificateException {
+        List<String> usages = certificate.getExtendedKeyUsage();
+        if (usages != null
+                && !usages.contains(ANY_USAGE)
+                && !usages.containsAll(List.of(SERVER_AUTH, CLIENT_AUTH))) {
+            throw new IOException(
+                    "its extended key usage lacks "
+                            + (usages.contains(SERVER_AUTH) ? "clientAuth" : "serverAuth")
+                            + ", which nodes need for mutual TLS; a public CA's certificate belongs in"
+                            + " tls.http-cert");
+        }
     }
 
     private static void refuseCommonAuthority(Path ca, Path clientCa) throws IOException {
         for (X509Certificate ofClients : Pem.certificates(clientCa)) {
             for (X509Certificate ofPeers : Pem.certificates(ca)) {
                 if (ofPeers.getPublicKey().equals(ofClients.getPublicKey())
-                        || hasSigned(ofPeers, ofClients)) {
+                        || Pem.hasSigned(ofPeers, ofClients)) {
                     throw new IOException(
                             ca
                                     + " trusts the CA in "
@@ -94,15 +133,6 @@ public record Certificates(
                                     + ", so any client could join as a node");
                 }
             }
-        }
-    }
-
-    private static boolean hasSigned(X509Certificate authority, X509Certificate certificate) {
-        try {
-            certificate.verify(authority.getPublicKey());
-            return true;
-        } catch (GeneralSecurityException _) {
-            return false;
         }
     }
 
@@ -115,7 +145,7 @@ public record Certificates(
     public ServerSSLOptions forClients() {
         ServerSSLOptions options =
                 new ServerSSLOptions()
-                        .setKeyCertOptions(KeyCertOptions.wrap(keys))
+                        .setKeyCertOptions(KeyCertOptions.wrap(httpKeys))
                         .setEnabledSecureTransportProtocols(Set.copyOf(protocols))
                         .setUseAlpn(true);
         return clients == null

@@ -1,38 +1,71 @@
 package coterie.security;
 
-import io.vertx.core.buffer.Buffer;
-import io.vertx.core.net.impl.KeyStoreHelper;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.vertx.core.VertxException;
+import io.vertx.core.net.impl.pkcs1.PrivateKeyParser;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
 import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.Signature;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
+import java.security.interfaces.RSAKey;
+import java.security.spec.KeySpec;
+import java.security.spec.PKCS8EncodedKeySpec;
+import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Comparator;
 import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
- * Reads certificates and keys from PEM files. Messages say what is wrong, and never what a file
- * holds.
+ * Reads certificates and keys from PEM files, which may contain both. Messages say what is wrong,
+ * and never quote a file.
  */
 public final class Pem {
 
     private static final char[] NO_PASSWORD = {};
 
+    private static final Pattern BLOCK =
+            Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \\1-----", Pattern.DOTALL);
+
+    private static final List<String> KEY_TYPES = List.of("RSA", "EC", "EdDSA", "RSASSA-PSS");
+
     private Pem() {}
 
     /** All certificates of a file, one at least. */
     public static List<X509Certificate> certificates(Path file) throws IOException {
-        try (InputStream in = Files.newInputStream(file)) {
+        String text = Files.readString(file, ISO_8859_1);
+        List<MatchResult> blocks = BLOCK.matcher(text).results().toList();
+        if (text.split("-----BEGIN ", -1).length - 1 > blocks.size()) {
+            throw new IOException("it is truncated: a BEGIN line has no END line");
+        }
+        // Without blocks, it may be DER.
+        String encoded =
+                blocks.isEmpty()
+                        ? text
+                        : blocks.stream()
+                                .filter(block ->
+                                        !block.group(1).matches(".*(KEY|PARAMETERS|REQUEST|CRL)"))
+                                .map(block -> block.group() + "\n")
+                                .collect(Collectors.joining());
+        try {
             List<X509Certificate> all =
-                    CertificateFactory.getInstance("X.509").generateCertificates(in).stream()
+                    CertificateFactory.getInstance("X.509")
+                            .generateCertificates(
+                                    new ByteArrayInputStream(encoded.getBytes(ISO_8859_1)))
+                            .stream()
                             .map(X509Certificate.class::cast)
                             .toList();
             if (all.isEmpty()) {
@@ -40,7 +73,38 @@ public final class Pem {
             }
             return all;
         } catch (CertificateException e) {
-            throw new IOException("it contains something other than PEM certificates", e);
+            throw new IOException(
+                    "it contains something other than PEM certificates; convert a PKCS #12 file with"
+                            + " 'openssl pkcs12 -noenc'",
+                    e);
+        }
+    }
+
+    /** The certificates in the order of TLS: each before its issuer. */
+    static List<X509Certificate> chain(List<X509Certificate> certificates) {
+        List<X509Certificate> rest = new ArrayList<>(certificates.stream().distinct().toList());
+        List<X509Certificate> chain = new ArrayList<>();
+        while (!rest.isEmpty()) {
+            X509Certificate next =
+                    rest.stream()
+                            .min(Comparator.comparing(one -> isIssuerOfAnother(one, rest)))
+                            .orElseThrow();
+            chain.add(next);
+            rest.remove(next);
+        }
+        return chain;
+    }
+
+    private static boolean isIssuerOfAnother(X509Certificate issuer, List<X509Certificate> all) {
+        return all.stream().anyMatch(other -> !other.equals(issuer) && hasSigned(issuer, other));
+    }
+
+    static boolean hasSigned(X509Certificate issuer, X509Certificate certificate) {
+        try {
+            certificate.verify(issuer.getPublicKey());
+            return true;
+        } catch (GeneralSecurityException _) {
+            return false;
         }
     }
 
@@ -60,15 +124,19 @@ public final class Pem {
         }
     }
 
-    /** A chain of certificates with the private key of its first one. */
-    public static KeyManagerFactory keys(List<X509Certificate> chain, Path keyFile)
+    /** A chain of certificates, in any order, with the private key of its leaf. */
+    public static KeyManagerFactory keys(List<X509Certificate> certificates, Path keyFile)
             throws IOException {
+        List<X509Certificate> chain = chain(certificates);
+        PrivateKey key = key(keyFile);
+        if (!isKeyOf(chain.getFirst(), key)) {
+            throw new IOException(
+                    "its %s key is not the key of the certificate '%s'"
+                            .formatted(
+                                    key.getAlgorithm(),
+                                    chain.getFirst().getSubjectX500Principal()));
+        }
         try {
-            PrivateKey key = key(chain.getFirst(), keyFile);
-            if (!isKeyOf(chain.getFirst(), key)) {
-                throw new IOException(
-                        "it is not the key of " + chain.getFirst().getSubjectX500Principal());
-            }
             KeyStore store = KeyStore.getInstance("JKS");
             store.load(null, null);
             store.setKeyEntry("own", key, NO_PASSWORD, chain.toArray(X509Certificate[]::new));
@@ -80,34 +148,58 @@ public final class Pem {
         }
     }
 
-    /** Vert.x reads all three forms that OpenSSL writes, and the JDK only PKCS #8. */
-    private static PrivateKey key(X509Certificate certificate, Path file) throws IOException {
-        Buffer key = Buffer.buffer(Files.readAllBytes(file));
-        try {
-            String encoded = Base64.getEncoder().encodeToString(certificate.getEncoded());
-            Buffer pem =
-                    Buffer.buffer(
-                            "-----BEGIN CERTIFICATE-----\n"
-                                    + encoded
-                                    + "\n-----END CERTIFICATE-----");
-            KeyStore store = KeyStoreHelper.loadKeyCert(List.of(key), List.of(pem));
-            return (PrivateKey)
-                    store.getKey(
-                            store.aliases().nextElement(),
-                            KeyStoreHelper.DUMMY_PASSWORD.toCharArray());
-        } catch (Exception e) {
-            throw new IOException("it contains no unencrypted RSA or EC key in PEM", e);
+    private static PrivateKey key(Path file) throws IOException {
+        MatchResult block =
+                BLOCK.matcher(Files.readString(file, ISO_8859_1))
+                        .results()
+                        .filter(one -> one.group(1).endsWith("PRIVATE KEY"))
+                        .findFirst()
+                        .orElseThrow(() -> new IOException("it contains no private key in PEM"));
+        if (block.group(1).startsWith("ENCRYPTED") || block.group(2).contains(",ENCRYPTED")) {
+            throw new IOException("its key is encrypted; decrypt it with 'openssl pkey'");
         }
+        for (String type : KEY_TYPES) {
+            try {
+                return KeyFactory.getInstance(type).generatePrivate(spec(block));
+            } catch (GeneralSecurityException | VertxException | IllegalArgumentException _) {
+                // The JDK cannot tell a key's type, except by trying.
+            }
+        }
+        throw new IOException("its key is corrupt, or not an RSA, EC, Ed25519 or Ed448 key");
     }
 
-    private static boolean isKeyOf(X509Certificate certificate, PrivateKey key)
-            throws GeneralSecurityException {
-        Signature signature =
-                Signature.getInstance(
-                        key.getAlgorithm().equals("EC") ? "SHA256withECDSA" : "SHA256withRSA");
-        signature.initSign(key);
-        byte[] signed = signature.sign();
-        signature.initVerify(certificate.getPublicKey());
-        return signature.verify(signed);
+    /** The JDK reads only PKCS #8, and Vert.x the two older forms that OpenSSL writes. */
+    private static KeySpec spec(MatchResult block) {
+        byte[] der = Base64.getMimeDecoder().decode(block.group(2));
+        return switch (block.group(1)) {
+            case "RSA PRIVATE KEY" -> PrivateKeyParser.getRSAKeySpec(der);
+            case "EC PRIVATE KEY" -> PrivateKeyParser.getECKeySpec(der);
+            default -> new PKCS8EncodedKeySpec(der);
+        };
+    }
+
+    private static boolean isKeyOf(X509Certificate certificate, PrivateKey key) throws IOException {
+        if (key instanceof RSAKey own) {
+            return certificate.getPublicKey() instanceof RSAKey certified
+                    && certified.getModulus().equals(own.getModulus());
+        }
+        if (!key.getAlgorithm().equals(certificate.getPublicKey().getAlgorithm())) {
+            return false;
+        }
+        try {
+            Signature signature =
+                    Signature.getInstance(
+                            key.getAlgorithm().equals("EC") ? "SHA256withECDSA" : "EdDSA");
+            signature.initSign(key);
+            signature.update((byte) 0);
+            byte[] signed = signature.sign();
+            signature.initVerify(certificate.getPublicKey());
+            signature.update((byte) 0);
+            return signature.verify(signed);
+        } catch (GeneralSecurityException e) {
+            throw new IOException(
+                    "its curve is not the certificate's, or not P-256, P-384, P-521, Ed25519 or Ed448",
+                    e);
+        }
     }
 }

@@ -55,7 +55,7 @@ final class LmdbStorage implements Storage {
             throws StartException {
         Settings.Storage storage = settings.storage();
         StorageSettings told =
-                StorageSettings.defaults(storage.shards().orElse(host.cores()))
+                StorageSettings.defaults(storage.shardsFor(host.cores()))
                         .withOverlayBytes(host.overlayBytes())
                         .withReserveBytes(storage.reserveBytes())
                         .withHintBytes(settings.hints().maxBytes())

@@ -63,12 +63,7 @@ final class NodeSecurity {
                         () ->
                                 certificates == null
                                         ? 0
-                                        : certificates
-                                                .present()
-                                                .own()
-                                                .getNotAfter()
-                                                .toInstant()
-                                                .getEpochSecond())
+                                        : certificates.present().expiry().getEpochSecond())
                 .description("When the node's certificate expires; 0 without TLS")
                 .register(registry);
     }

@@ -57,6 +57,14 @@ class SettingsTest {
     }
 
     @Test
+    void theDefaultShardCountIsCappedAndAGivenOneIsNot() {
+        assertThat(Settings.defaults().storage().shardsFor(3)).isEqualTo(3);
+        assertThat(Settings.defaults().storage().shardsFor(383)).isEqualTo(16);
+        assertThat(Settings.from(flag(Setting.STORAGE_SHARDS, "63")).storage().shardsFor(3))
+                .isEqualTo(63);
+    }
+
+    @Test
     void aConnectionMayBeSilentForLongerThanAnyRequestTakes() throws IOException {
         assertThat(
                         Settings.from(file("connections: { idle-timeout: 620s }"))

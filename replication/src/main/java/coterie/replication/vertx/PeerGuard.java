@@ -18,6 +18,7 @@ import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.Collection;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
@@ -172,10 +173,9 @@ public final class PeerGuard {
         SslHandler layer = pipeline(socket).get(SslHandler.class);
         try {
             return layer == null
-                    || namesOf(
-                                    (X509Certificate)
-                                            layer.engine().getSession().getPeerCertificates()[0])
-                            .contains(node.value());
+                    || names(
+                            (X509Certificate) layer.engine().getSession().getPeerCertificates()[0],
+                            node);
         } catch (SSLPeerUnverifiedException _) {
             return false;
         }
@@ -189,6 +189,24 @@ public final class PeerGuard {
             case GeneralSecurityException refused -> refused.getMessage();
             case null, default -> null;
         };
+    }
+
+    /**
+     * Whether the first label of one of the certificate's names is the node's id, or a wildcard
+     * that matches it. Ids contain no dots.
+     */
+    public static boolean names(X509Certificate certificate, NodeId node) {
+        return namesOf(certificate).stream()
+                .map(name -> name.toLowerCase(Locale.ROOT).split("\\.", -1)[0])
+                .anyMatch(label -> matches(label, node.value()));
+    }
+
+    private static boolean matches(String label, String id) {
+        int star = label.indexOf('*');
+        return star < 0
+                ? label.equals(id)
+                : id.startsWith(label.substring(0, star))
+                        && id.substring(star).endsWith(label.substring(star + 1));
     }
 
     /** A certificate's common name and DNS names. */

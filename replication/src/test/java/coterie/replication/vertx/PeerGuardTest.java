@@ -86,6 +86,18 @@ class PeerGuardTest {
     }
 
     @Test
+    void aDnsNameOrAWildcardVouchesForTheIdsThatItsFirstLabelMatches() throws Exception {
+        Authority ours = Authority.named("ours");
+        PeerGuard guard = tls(ours, ours, "N1.db.example", REQUIRE);
+        assertMeet(guard, tls(ours, ours, "*.db.example", REQUIRE));
+        assertMeet(guard, tls(ours, ours, "n*.db.example", REQUIRE));
+        for (String other :
+                List.of("n20.db.example", "db.n2.example", "m*.db.example", "n2*2.example")) {
+            assertRefuses(guard, tls(ours, ours, other, REQUIRE));
+        }
+    }
+
+    @Test
     void nodesOneStepApartMeetAllTheWayFromNothingThroughTwoSecretsToTls() throws Exception {
         Authority ours = Authority.named("ours");
         List<PeerGuard> behind = steps(ours, "n1");
