@@ -4,7 +4,7 @@ ADD target/coterie-*.tar.gz /unpacked/
 RUN mv /unpacked/coterie-* /opt/coterie
 
 FROM eclipse-temurin:25-jre
-# kubernetes/stop.sh asks the API server with curl.
+# The scripts in kubernetes/ need curl.
 RUN apt-get update && apt-get install -y --no-install-recommends curl && rm -rf /var/lib/apt/lists/* \
     && useradd --uid 8101 --home-dir /var/lib/coterie coterie \
     && install -d -o coterie -g coterie /var/lib/coterie

@@ -20,7 +20,18 @@
                 <include>LICENSE</include>
                 <include>README.md</include>
                 <include>CHANGELOG.md</include>
-                <include>docs/*.md</include>
+                <include>docs/**</include>
+                <include>samples/*</include>
+                <!-- The manual links to these. -->
+                <include>CONTRIBUTING.md</include>
+                <include>packaging/kubernetes/coterie.yaml</include>
+                <include>packaging/monitoring/*</include>
+                <include>consensus/src/test/resources/transcripts/paxos/**</include>
+                <include>replication/WIRE-FORMAT.md</include>
+                <include>replication/src/test/resources/transcripts/**</include>
+                <include>ring/src/main/java/coterie/ring/KeyHash.java</include>
+                <include>storage/FORMATS.md</include>
+                <include>storage/src/test/resources/coterie/storage/codec/**</include>
             </includes>
             <fileMode>0644</fileMode>
         </fileSet>
@@ -29,6 +40,7 @@
             <outputDirectory>.</outputDirectory>
             <includes>
                 <include>monitoring/*</include>
+                <include>kubernetes/*.yaml</include>
             </includes>
             <fileMode>0644</fileMode>
         </fileSet>

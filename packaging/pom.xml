@@ -148,6 +148,14 @@
                                     </mapper>
                                 </data>
                                 <data>
+                                    <src>${project.basedir}/debian/copyright</src>
+                                    <type>file</type>
+                                    <mapper>
+                                        <type>perm</type>
+                                        <prefix>/usr/share/doc/coterie</prefix>
+                                    </mapper>
+                                </data>
+                                <data>
                                     <type>template</type>
                                     <paths>
                                         <path>/usr/bin</path>

@@ -3,10 +3,13 @@ apiVersion: v1
 kind: ConfigMap
 metadata: {name: coterie}
 data:
-  # Say "false" once the cluster runs: a founder that has lost its volume then joins, and founds nothing.
+  # Set "false" once the cluster runs, so that a pod that has lost its volume joins and does not bootstrap.
   founding: "true"
   coterie.yaml: |
     secret-file: /run/coterie/secret
+    # Fixed when a volume is first used. The default follows the host's cores, not the pod's CPU request.
+    storage:
+      shards: 2
     log:
       format: json
 ---
@@ -60,7 +63,10 @@ metadata: {name: coterie}
 spec:
   replicas: 3
   serviceName: coterie-peers
+  # Parallel, so that no pod's start waits for another. A RollingUpdate would then delete a healthy pod
+  # while another is down, so update.sh restarts the pods.
   podManagementPolicy: Parallel
+  updateStrategy: {type: OnDelete, rollingUpdate: null}
   # Time for a restarted node's hints to arrive before the next one stops.
   minReadySeconds: 30
   selector:
@@ -104,9 +110,21 @@ spec:
             - {name: http, containerPort: 8101}
             - {name: peer, containerPort: 9101}
           # A node that joins may wait five minutes for its turn before it listens.
-          startupProbe: {httpGet: {path: /health/live, port: http}, periodSeconds: 5, failureThreshold: 120}
-          livenessProbe: {httpGet: {path: /health/live, port: http}, timeoutSeconds: 5, failureThreshold: 6}
-          readinessProbe: {httpGet: {path: /health/ready, port: http}, periodSeconds: 3, timeoutSeconds: 3}
+          startupProbe:
+            exec: {command: [/opt/coterie/kubernetes/probe.sh, live]}
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 120
+            terminationGracePeriodSeconds: 90
+          livenessProbe:
+            exec: {command: [/opt/coterie/kubernetes/probe.sh, live]}
+            timeoutSeconds: 5
+            failureThreshold: 6
+            terminationGracePeriodSeconds: 90
+          readinessProbe:
+            exec: {command: [/opt/coterie/kubernetes/probe.sh, ready]}
+            periodSeconds: 3
+            timeoutSeconds: 3
           resources:
             requests: {cpu: "2", memory: 4Gi}
             limits: {memory: 4Gi}

@@ -1,27 +1,45 @@
 #!/bin/sh
-# Runs the node of a StatefulSet's pod. The first three found the cluster, and later ones join it.
+# Runs the node of a StatefulSet's pod. The first three bootstrap the cluster, and later ones join it.
 set -eu
-set_name=${POD_NAME%-*}
-peer_of() { echo "$set_name-$1.$PEER_DOMAIN:9101"; }
+. "$(dirname "$0")/pod.sh"
+address=$(host_of "$ordinal"):9101
+contact=$((ordinal == 0 ? 1 : 0))
 
-mkdir -p "$COTERIE_DATA"
+ca=$(coterie config print | sed -n 's/^tls\.ca: "\(.*\)"  *# .*/\1/p')
+echo "${ca:+${COTERIE_CA:-$ca}}" >"$ca_note"
+read_tls
 
-# An id is given once, so a pod that comes again after a scale-down needs another one.
-if [ "${POD_NAME##*-}" -lt 3 ]; then
+# Sets $contact to a pod that responds, and $members to its view of the cluster.
+ask_cluster() {
+    for contact in 0 1 2; do
+        [ "$contact" != "$ordinal" ] || continue
+        members=$(sed -n '1s/^/Authorization: Bearer /p' "$COTERIE_ROOT_TOKEN_FILE" |
+            curl -fsS --noproxy '*' --max-time 10 ${ca:+--cacert "$ca"} -H @- \
+                "$scheme://$(host_of "$contact"):$http_port/v1/cluster") && return
+    done
+    return 1
+}
+
+# Written by version 0.2.0; restore needs an empty directory.
+rm -f "$COTERIE_DATA/pod-id"
+
+id=$(stored_id)
+if [ -z "$id" ] && [ "$ordinal" -lt 3 ] && [ "$FOUNDING" = true ]; then
     id=$POD_NAME
-else
-    id=$POD_NAME-${POD_UID%%-*}
+elif [ -z "$id" ]; then
+    until ask_cluster; do
+        echo "coterie: the volume is empty, and no other member responds; retrying" >&2
+        sleep 5
+    done
+    # A member at this address has lost its volume, and keeps its id. Ids of former members cannot be reused.
+    id=$(printf %s "$members" | tr -d ' \n' | tr '{' '\n' | grep -F "\"peer\":\"$address\"" |
+        sed -n 's/^"id":"\([^"]*\)".*/\1/p')
+    id=${id:-$POD_NAME-${POD_UID%%-*}}
 fi
-# A restored folder says whose it is.
-[ ! -f "$COTERIE_DATA/coterie.folder" ] || id=$(sed -n 's/^node //p' "$COTERIE_DATA/coterie.folder")
-[ -s "$COTERIE_DATA/pod-id" ] || echo "$id" >"$COTERIE_DATA/pod-id"
 
 if [ "$id" = "$POD_NAME" ] && [ "$FOUNDING" = true ]; then
-    set -- --cluster "$set_name-0=$(peer_of 0),$set_name-1=$(peer_of 1),$set_name-2=$(peer_of 2)"
-elif [ "$POD_NAME" = "$set_name-0" ]; then
-    set -- --join "$(peer_of 1)"
+    set -- --cluster "$set_name-0=$(host_of 0):9101,$set_name-1=$(host_of 1):9101,$set_name-2=$(host_of 2):9101"
 else
-    set -- --join "$(peer_of 0)"
+    set -- --join "$(host_of "$contact"):9101"
 fi
-exec coterie serve --id "$(cat "$COTERIE_DATA/pod-id")" --advertise-peer "$POD_NAME.$PEER_DOMAIN:9101" \
-    --advertise-http "$POD_NAME.$PEER_DOMAIN:8101" "$@"
+exec coterie serve --id "$id" --advertise-peer "$address" --advertise-http "$(host_of "$ordinal"):$http_port" "$@"

@@ -72,6 +72,14 @@ class LauncherTest {
                 .contains("= false ");
     }
 
+    @Test
+    void aNodeThatIsOutOfMemoryDoesNotExitLikeARemovedOne() throws Exception {
+        Ended ended =
+                shell(SCRIPT, thisBuild("-XX:MaxMetaspaceSize=1m"), "exec \"$0\" serve --help");
+        assertThat(ended.out() + ended.err()).contains("OutOfMemoryError");
+        assertThat(ended.status()).isEqualTo(ExitStatus.FAILED.code());
+    }
+
     /** A cluster of one for those commands that need some. */
     private LocalCluster cluster() throws Exception {
         ProcessShare host =

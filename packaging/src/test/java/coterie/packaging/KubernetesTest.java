@@ -1,5 +1,8 @@
 package coterie.packaging;
 
+import java.util.List;
+import java.util.stream.Collectors;
+import coterie.config.Settings;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -38,6 +41,7 @@ class KubernetesTest {
                         .with("POD_NAMESPACE", "ns")
                         .with("POD_UID", "aa-1")
                         .with("FOUNDING", true)
+                        .with("TMPDIR", folder)
                         .with("SERVICE_ACCOUNT", folder);
         for (MatchResult variable :
                 Pattern.compile("(COTERIE_\\w+)=(\\S+)")
@@ -60,8 +64,21 @@ class KubernetesTest {
         shell.run(
                 """
                 echo abcdefghijklmnopqrstuvwxyz | tee secret root-token token
-                printf '#!/bin/sh\\necho "$@"' >coterie
-                printf '#!/bin/sh\\necho "$SCALE"' >curl
+                cat >coterie <<'END'
+                #!/bin/sh
+                [ "$1" != config ] || exec cat printed
+                echo "$@"
+                END
+                cat >curl <<'END'
+                #!/bin/sh
+                echo "$@" >>requests
+                case $* in
+                    *"//$DOWN."*) exit 7 ;;
+                    */scale) echo "$SCALE" ;;
+                    */v1/cluster) grep -qx "Authorization: Bearer $(cat root-token)" && echo "$MEMBERS" ;;
+                esac
+                END
+                echo '# tls.ca:' >printed
                 chmod +x coterie curl
                 """);
         return shell;
@@ -85,10 +102,18 @@ class KubernetesTest {
     }
 
     private static String script(String pointer) throws IOException {
-        return manifest("StatefulSet")
-                .at("/spec/template/spec/containers/0" + pointer + "/command/0")
-                .asText()
-                .replace("/opt/coterie", "\"$SOURCES\"");
+        return container(pointer + "/command")
+                .valueStream()
+                .map(word -> word.asText().replace("/opt/coterie", "\"$SOURCES\""))
+                .collect(Collectors.joining(" "));
+    }
+
+    private static JsonNode container(String pointer) throws IOException {
+        return manifest("StatefulSet").at("/spec/template/spec/containers/0" + pointer);
+    }
+
+    private void store(String id) throws IOException {
+        Files.writeString(folder.resolve("coterie.folder"), "format 3\nnode " + id + "\n");
     }
 
     /** As which node the pod starts, by the rules of {@code serve}. */
@@ -131,9 +156,104 @@ class KubernetesTest {
 
     @Test
     void aLaterPodJoinsUnderAnIdThatStaysWithItsVolume() throws Exception {
-        assertThat(started(pod("coterie-3")).join()).isNotNull();
+        Identity first = started(pod("coterie-3"));
+        assertThat(first.join()).isNotNull();
+        store(first.id().value());
         assertThat(started(pod("coterie-3").with("POD_UID", "bb-2")).id().value())
                 .isEqualTo("coterie-3-aa");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"coterie-3, coterie-3-old", "coterie-2, coterie-2"})
+    void aPodThatLostItsVolumeRejoinsUnderItsIdThroughAPodThatIsUp(String name, String id) throws Exception {
+        String members =
+                """
+                {"members":[{"id":"coterie-30-x","http":"h:1","peer":"coterie-30.%3$s:9101"},\
+                {"id":"%2$s","http":"%1$s.%3$s:8101","peer":"%1$s.%3$s:9101","zone":"default"}]}
+                """
+                        .formatted(name, id, "coterie-peers.ns.svc");
+        Identity node = started(pod(name).with("FOUNDING", false).with("MEMBERS", members).with("DOWN", "coterie-0"));
+        assertThat(node.id().value()).isEqualTo(id);
+        assertThat(node.join()).asString().contains("coterie-1.");
+    }
+
+    @Test
+    void aPodLeavesItsVolumeEmptyForRestoreAndThenTakesTheRestoredId() throws Exception {
+        Path volume = Files.createDirectory(folder.resolve("volume"));
+        Files.writeString(volume.resolve("pod-id"), "coterie-3-stale");
+        Shell pod = pod("coterie-3").with("COTERIE_DATA", volume);
+        started(pod);
+        assertThat(volume).isEmptyDirectory();
+        Files.writeString(volume.resolve("coterie.folder"), "node coterie-3-old\n");
+        assertThat(started(pod).id().value()).isEqualTo("coterie-3-old");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'# tls.ca:', http, ''", "'tls.ca: \"/tls/ca.crt\"   # coterie.yaml:3', https, /tls/ca.crt"})
+    void theProbesAndScriptsUseTlsIfTheNodeDoes(String printed, String scheme, String ca) throws Exception {
+        Shell pod = pod("coterie-3").with("SCALE", "{\"spec\": {\"replicas\": 3}}");
+        Files.writeString(folder.resolve("printed"), printed + "\n");
+        store(started(pod).id().value());
+        assertThat(folder.resolve("requests")).content().contains(ca + " -H @- " + scheme + "://coterie-0.");
+        assertThat(pod.run(script("/lifecycle/preStop/exec")).strip())
+                .contains("--url " + scheme + "://coterie-3.coterie-peers.ns.svc:8101")
+                .endsWith(ca);
+
+        pod.run("rm requests");
+        for (String probe : List.of("startup", "liveness", "readiness")) {
+            pod.run(script("/" + probe + "Probe/exec"));
+        }
+        String health = scheme + "://127.0.0.1:8101/health/";
+        assertThat(Files.readAllLines(folder.resolve("requests")))
+                .map(request -> request.substring(request.lastIndexOf(' ') + 1))
+                .containsExactly(health + "live", health + "live", health + "ready");
+    }
+
+    @Test
+    void aFailedProbeRestartsTheNodeSoonAndTheHostDoesNotChooseTheShards() throws Exception {
+        for (String probe : List.of("/startupProbe", "/livenessProbe")) {
+            assertThat(container(probe + "/terminationGracePeriodSeconds").asInt()).isBetween(60, 120);
+        }
+        pod("coterie-0");
+        assertThat(Settings.from(new SettingSources().file(folder.resolve("coterie.yaml"))).storage().shards())
+                .hasValue(container("/resources/requests/cpu").asInt());
+    }
+
+    /** Each row is what kubectl shows in one round: the available pods, then each pod's state. */
+    @Test
+    void anUpdateRestartsAReadyPodOnlyWhileAllOthersAreAvailable() throws Exception {
+        assertThat(manifest("StatefulSet").at("/spec/updateStrategy/type").asText()).isEqualTo("OnDelete");
+        String printed =
+                new Shell(folder)
+                        .with("PATH", folder + ":" + System.getenv("PATH"))
+                        .run(
+                                """
+                                cat >rounds <<'END'
+                                2,c-0 old False,c-1 old True,c-2 old True
+                                2,c-0 new False,c-1 old True,c-2 old True
+                                2,c-0 new True,c-1 old True,c-2 old True
+                                3,c-0 new True,c-1 old True,c-2 old True
+                                3,c-0 new True,c-1 old True
+                                3,c-0 new True2026-01-01,c-1 old True,c-2 new True
+                                3,c-0 new True,c-1 old True,c-2 new True
+                                3,c-0 new True,c-1 new True,c-2 new True
+                                END
+                                cat >kubectl <<'END'
+                                #!/bin/sh
+                                case $2 in
+                                    statefulset) echo "7:7:new:3:$(head -n 1 rounds | cut -d, -f1)" ;;
+                                    pods) head -n 1 rounds | cut -d, -f2- | tr , '\\n' ;;
+                                    *) echo "$@" ;;
+                                esac
+                                END
+                                printf '#!/bin/sh\\nsed -i 1d rounds; test -s rounds' >sleep
+                                chmod +x kubectl sleep
+                                "$SOURCES/kubernetes/update.sh"
+                                """);
+        assertThat(printed.lines().map(line -> line.replaceFirst(":.*", "")))
+                .containsExactly(
+                        "delete pod c-0", "waiting", "waiting", "delete pod c-2", "waiting", "waiting",
+                        "delete pod c-1", "all 3 pods are up to date");
     }
 
     @ParameterizedTest
@@ -149,7 +269,7 @@ class KubernetesTest {
                         .with(
                                 "SCALE",
                                 "{\"spec\": {\n" + spec + "},\n\"status\": {\"replicas\": 3}}");
-        started(pod);
+        store(started(pod).id().value());
         String asked = pod.run(script("/lifecycle/preStop/exec")).strip();
         assertThat(asked.startsWith("leave coterie-3-aa --wait")).isEqualTo(leaves);
         if (leaves) {

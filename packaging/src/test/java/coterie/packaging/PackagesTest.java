@@ -1,5 +1,7 @@
 package coterie.packaging;
 
+import java.io.IOException;
+import java.util.regex.Pattern;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -45,6 +47,19 @@ class PackagesTest {
         }
     }
 
+    private static List<Path> linkTargets(Path home) throws IOException {
+        List<Path> targets = new ArrayList<>();
+        try (Stream<Path> files = Files.walk(home)) {
+            for (Path page : files.filter(file -> file.toString().endsWith(".md")).toList()) {
+                Pattern.compile("]\\(([^):#]+)[#)]")
+                        .matcher(Files.readString(page))
+                        .results()
+                        .forEach(link -> targets.add(page.resolveSibling(link.group(1))));
+            }
+        }
+        return targets;
+    }
+
     @Test
     void theArchiveRunsFromAFolderWithBlanksOnARuntimeAlone() throws Exception {
         Path home = folder.resolve("my apps/coterie-" + Shell.VERSION);
@@ -66,6 +81,9 @@ class PackagesTest {
 
         assertThat(folder.resolve("used")).exists();
         assertThat(home.resolve("LICENSE")).exists();
+        assertThat(home.resolve("samples/cities.ndjson")).exists();
+        assertThat(home.resolve("kubernetes/coterie.yaml")).exists();
+        assertThat(linkTargets(home)).hasSizeGreaterThan(100).filteredOn(Files::notExists).isEmpty();
         String licences = Files.readString(home.resolve("licenses/THIRD-PARTY.txt"));
         try (Stream<Path> jars = Files.list(home.resolve("lib/node"))) {
             List<String> names =
@@ -103,6 +121,10 @@ class PackagesTest {
                         Files.readString(root.resolve("usr/lib/systemd/system/coterie.service"))));
 
         assertThat(root.resolve("etc/passwd")).content().startsWith(unit.getProperty("User") + ":");
+        assertThat(root.resolve("usr/share/doc/coterie/copyright")).content().contains("Apache-2.0");
+        assertThat(unit)
+                .containsEntry("StartLimitIntervalSec", "0")
+                .containsEntry("RestartPreventExitStatus", "2 3");
         // What systemd would do, below this root.
         shell.run(
                 "mkdir -p root/var/log/"
