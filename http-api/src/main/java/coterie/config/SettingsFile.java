@@ -42,13 +42,14 @@ final class SettingsFile {
             String name = prefix + entry.key();
             Setting setting = Setting.named(name);
             boolean isDefault = isMerged || entry.isMerged();
+            if (name.startsWith(EXTENSION)) {
+                continue;
+            }
             if (setting != null) {
                 set(setting, new Entry(name, entry.value(), entry.origin(), isDefault));
-            } else if (name.startsWith(EXTENSION) || isEmptySection(name, entry.value())) {
-                continue;
             } else if (entry.value() instanceof Mapping section && prefix.isEmpty()) {
                 read(name + ".", section, isDefault);
-            } else {
+            } else if (!isEmptySection(name, entry.value())) {
                 sources.note(SettingSources.unknown(name, entry.origin()));
             }
         }
@@ -74,6 +75,9 @@ final class SettingsFile {
         boolean isNull = entry.value() instanceof Scalar scalar && scalar.isNull();
         // A template that lost a file name must not leave the node unprotected.
         if (isNull && setting.topic() != Setting.Topic.SECURITY) {
+            if (entry.value() instanceof Scalar scalar && scalar.text().isEmpty()) {
+                sources.warn(place + " has no value, so its default is used");
+            }
             sources.unset(setting);
             return;
         }

@@ -93,11 +93,11 @@ final class YamlDocument {
     }
 
     private static String problem(MarkedYAMLException e) {
-        return e.getContextMark() == null
-                ? e.getProblem()
-                : "%s (%s at line %d)"
-                        .formatted(
-                                e.getProblem(), e.getContext(), e.getContextMark().getLine() + 1);
+        if (e.getContextMark() == null) {
+            return e.getProblem();
+        }
+        int line = e.getContextMark().getLine() + 1;
+        return e.getProblem() + " (" + e.getContext() + " at line " + line + ")";
     }
 
     private static InvalidSettingException invalid(String problem) {
@@ -111,7 +111,7 @@ final class YamlDocument {
         }
         Value root = value(0);
         if (!(root instanceof Mapping) && !(root instanceof Scalar empty && empty.isNull())) {
-            throw invalid(file + " is not a mapping of names to values");
+            throw invalid(file + " is not a mapping of names to values, such as 'id: n1'");
         }
         warnOfTheRest();
         return root instanceof Mapping mapping ? mapping : new Mapping(List.of());

@@ -71,6 +71,7 @@ class YamlFormsTest {
                     data: *disk => has no anchor &disk => data: "disk"
                     data: !env DISK => the tag !env => data: "DISK"
                     data: ${DISK}/a => not expanded => data: "${DISK}/a"
+                    data: d;zone: => yaml:2 has no value => zone: "default"
                     data: ~/a => not expanded => data: "~/a"
                     data: “a” => typographic quotes => data: "“a”"
                     data: d;limits.siblings: 0100 => octal, 64 => limits.siblings: "64"
