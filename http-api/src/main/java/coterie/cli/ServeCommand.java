@@ -1,6 +1,7 @@
 package coterie.cli;
 
 import coterie.config.Configuration;
+import coterie.replication.vertx.NameLookup;
 import coterie.server.Farewell;
 import coterie.server.ProcessShare;
 import coterie.server.Server;
@@ -33,6 +34,7 @@ final class ServeCommand implements Subcommand {
 
     @Override
     public Integer call() throws StartException, InterruptedException, IOException {
+        NameLookup.disableCaching();
         Configuration told = node.configuration();
         Logging.follow(told.settings().telemetry());
         AtomicReference<@Nullable Server> running = new AtomicReference<>();

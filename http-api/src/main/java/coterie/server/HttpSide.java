@@ -2,6 +2,7 @@ package coterie.server;
 
 import coterie.http.HttpApi;
 import coterie.replication.agreed.HostPort;
+import coterie.replication.vertx.NameLookup;
 import coterie.replication.vertx.ShardLoop;
 import coterie.replication.vertx.Sockets;
 import io.netty.channel.Channel;
@@ -43,6 +44,12 @@ final class HttpSide {
 
     /** Binds the port on the first loops, and tells which it is. */
     Future<Integer> listen(HostPort address, List<ShardLoop> loops, int count) {
+        return NameLookup.SYSTEM
+                .resolve(address, loops.getFirst().context())
+                .compose(resolved -> bind(resolved, loops, count));
+    }
+
+    private Future<Integer> bind(HostPort address, List<ShardLoop> loops, int count) {
         Context first = loops.getFirst().context();
         Future<Integer> bound =
                 listen(address, first)

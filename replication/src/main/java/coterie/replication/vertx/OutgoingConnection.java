@@ -63,6 +63,7 @@ final class OutgoingConnection {
     private @Nullable NetSocketInternal socket;
     private @Nullable Timer timer;
     private HostPort tried;
+    private Future<HostPort> resolved = Future.failedFuture("no attempt has begun");
     private int drawsLeft = MOST_DRAWS;
     private String lastTrouble = "";
 
@@ -111,11 +112,17 @@ final class OutgoingConnection {
     }
 
     private void connect() {
-        HostPort at = peer.address();
-        tried = at;
+        tried = peer.address();
+        resolved = NameLookup.SYSTEM.resolve(tried, loop.context());
+        dial();
+    }
+
+    /** Further draws reuse the address, or a slow resolver would delay each of them. */
+    private void dial() {
         loop.context()
                 .runOnContext(_ ->
-                        client.connect(Sockets.address(at))
+                        resolved.map(Sockets::address)
+                                .compose(client::connect)
                                 .onComplete(
                                         this::greet,
                                         failure ->
@@ -262,9 +269,7 @@ final class OutgoingConnection {
         socket = null;
         state = State.CONNECTING;
         var _ = opened.close();
-        timer =
-                loop.schedule(
-                        loop.environment().random().nextLong(DRAW_PAUSE_NANOS), this::connect);
+        timer = loop.schedule(loop.environment().random().nextLong(DRAW_PAUSE_NANOS), this::dial);
     }
 
     private void ready(NetSocketInternal opened, Greeting greeting) {

@@ -122,11 +122,11 @@ public final class PeerTransport {
                         new RefusalLog(),
                         settings.guard());
         servers = shards.stream().map(loop -> new PeerServer(vertx, loop, parts)).toList();
-        Future<Integer> port = servers.getFirst().listen(settings.bind());
-        for (PeerServer server : servers.subList(1, servers.size())) {
-            port =
-                    port.compose(
-                            bound -> server.listen(new HostPort(settings.bind().host(), bound)));
+        Future<HostPort> bind =
+                NameLookup.SYSTEM.resolve(settings.bind(), shards.getFirst().context());
+        Future<Integer> port = bind.map(HostPort::port);
+        for (PeerServer server : servers) {
+            port = port.compose(bound -> server.listen(new HostPort(bind.result().host(), bound)));
         }
         return port.onSuccess(
                         _ -> {

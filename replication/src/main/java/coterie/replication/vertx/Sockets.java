@@ -17,7 +17,11 @@ public final class Sockets {
 
     private Sockets() {}
 
-    /** Where to listen or to connect. Vert.x would ask for an address with a zone as for a name. */
+    /**
+     * Where to listen or to connect. Vert.x would ask for an address with a zone as for a name.
+     *
+     * @param place from {@link NameLookup}, since Vert.x would resolve a name on the event loop
+     */
     public static SocketAddress address(HostPort place) {
         return place.host().indexOf('%') < 0
                 ? SocketAddress.inetSocketAddress(place.port(), place.host())

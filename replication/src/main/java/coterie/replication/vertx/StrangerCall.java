@@ -102,7 +102,10 @@ public final class StrangerCall {
                     vertx.cancelTimer(timer);
                     var _ = client.close();
                 });
-        client.connect(Sockets.address(address))
+        NameLookup.SYSTEM
+                .resolve(address, vertx.getOrCreateContext())
+                .map(Sockets::address)
+                .compose(client::connect)
                 .onComplete(
                         connected -> ask(connected, question),
                         failure -> fail("cannot be reached: " + failure.getMessage()));
