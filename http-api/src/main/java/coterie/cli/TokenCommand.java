@@ -19,12 +19,17 @@ import picocli.CommandLine.Parameters;
         subcommands = {
             TokenCommand.Create.class,
             TokenCommand.ListAll.class,
+            TokenCommand.Rotate.class,
             TokenCommand.Revoke.class
         })
 final class TokenCommand {
 
     private static String path(String name) {
         return "/v1/tokens/" + KeyParameters.encoded(name);
+    }
+
+    private static void revoke(ApiClient api, String path) {
+        api.request("DELETE", path, Map.of(), null).successful();
     }
 
     @Command(
@@ -78,7 +83,10 @@ final class TokenCommand {
 
     @Command(
             name = "list",
-            description = {"Lists the names and their roles."},
+            description = {
+                "Lists the names and their roles.",
+                "The kind token+1 means that one previous token is still valid."
+            },
             footer = "coterie token list",
             mixinStandardHelpOptions = true)
     static final class ListAll extends DocumentCommand {
@@ -91,14 +99,49 @@ final class TokenCommand {
         void print(JsonNode document, Console console) {
             Table table = new Table("NAME", "KIND", "ROLES");
             for (JsonNode token : document.path("tokens")) {
+                int previous = token.path("previous").asInt();
                 table.row(
                         token.path("name").asText(),
-                        token.path("kind").asText(),
+                        token.path("kind").asText() + (previous == 0 ? "" : "+" + previous),
                         String.join(
                                 " ",
                                 token.path("roles").valueStream().map(JsonNode::asText).toList()));
             }
             table.lines().forEach(console::line);
+        }
+    }
+
+    @Command(
+            name = "rotate",
+            description = {
+                "Replaces a name's access token, and prints the new one once.",
+                "The name keeps its roles. Its previous tokens are revoked after the new one is printed."
+            },
+            footer = "coterie token rotate shop --keep-previous",
+            mixinStandardHelpOptions = true)
+    static final class Rotate implements Subcommand {
+
+        @Mixin private final ClientOptions client = new ClientOptions();
+
+        @Parameters(paramLabel = "NAME", description = "the name as 'token list' prints it")
+        private String name = "";
+
+        @Option(
+                names = "--keep-previous",
+                description = "keep the previous tokens valid until 'token revoke NAME --previous'")
+        private boolean keepsPrevious;
+
+        @Override
+        public Integer call() {
+            ApiClient api = client.client();
+            ApiClient.Answer rotated = api.request("POST", path(name) + "/rotate", Map.of(), null);
+            System.out.println(KeyPages.parse(rotated.successful().body()).path("token").asText());
+            // If the new token could not be written, the previous one must stay.
+            Console.check();
+            if (!keepsPrevious) {
+                revoke(api, path(name) + "/previous");
+            }
+            return 0;
         }
     }
 
@@ -114,9 +157,14 @@ final class TokenCommand {
         @Parameters(paramLabel = "NAME", description = "the name as 'token list' prints it")
         private String name = "";
 
+        @Option(
+                names = "--previous",
+                description = "revoke only the tokens from before the latest rotation")
+        private boolean previous;
+
         @Override
         public Integer call() {
-            client.client().request("DELETE", path(name), Map.of(), null).successful();
+            revoke(client.client(), path(name) + (previous ? "/previous" : ""));
             return 0;
         }
     }

@@ -6,6 +6,7 @@ import coterie.replication.agreed.Credential;
 import coterie.replication.agreed.Grant;
 import coterie.replication.cluster.ClusterView;
 import coterie.security.Secrets;
+import coterie.security.TokenRotation;
 import coterie.security.Tokens;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -16,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 
 /**
  * Finds out who asks: by the token, else by the certificate, else it is anonymous. Safe from any
@@ -36,6 +38,10 @@ final class Authentication {
     private static final Duration BETWEEN_GUESSES = Duration.ofSeconds(1);
 
     private static final String BEARER = "Bearer ";
+
+    /** A proxy with a login of its own passes the client's credentials on. */
+    private static final Pattern OF_A_PROXY = Pattern.compile("(?i)(Basic|Digest|Negotiate|NTLM) ");
+
     private static final List<Grant> EVERYTHING = List.of(new Grant(Grant.Role.ADMIN, Grant.ALL));
     private static final Credential EVERYBODY =
             new Credential(Credential.ANONYMOUS, "", EVERYTHING);
@@ -77,7 +83,7 @@ final class Authentication {
             return;
         }
         String header = exchange.request().getHeader(HttpHeaders.AUTHORIZATION);
-        if (header == null) {
+        if (header == null || OF_A_PROXY.matcher(header).lookingAt()) {
             known.accept(withoutToken(exchange.client().certified(), all));
             return;
         }
@@ -92,7 +98,7 @@ final class Authentication {
             refuse(exchange);
         } else {
             switch (tokens.recall(named, token)) {
-                case RIGHT -> known.accept(named);
+                case RIGHT -> known.accept(TokenRotation.asHolder(named));
                 case WRONG -> refuse(exchange);
                 case UNCHECKED -> check(exchange, named, token, known);
             }

@@ -145,6 +145,8 @@ final class RouteTable {
                 "/v1/tokens/{id}",
                 on(PUT, ADMIN, whileOpen(tokens::create)),
                 on(DELETE, ADMIN, whileOpen(tokens::revoke)));
+        routes.at("/v1/tokens/{id}/rotate", on(POST, ADMIN, whileOpen(tokens::rotate)));
+        routes.at("/v1/tokens/{id}/previous", on(DELETE, ADMIN, whileOpen(tokens::revokePrevious)));
     }
 
     private void node() {

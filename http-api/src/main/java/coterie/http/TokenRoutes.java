@@ -2,16 +2,22 @@ package coterie.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.config.SecuritySettings;
+import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.Applied;
 import coterie.replication.agreed.Command;
 import coterie.replication.agreed.Credential;
 import coterie.replication.agreed.Grant;
 import coterie.replication.cluster.ClusterView;
 import coterie.ring.Key;
+import coterie.security.TokenRotation;
 import coterie.security.Tokens;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /** {@code /v1/tokens}: who may do what, on which the members agree. */
 record TokenRoutes(ClusterView cluster, Proposals proposals, SecuritySettings security) {
@@ -30,13 +36,23 @@ record TokenRoutes(ClusterView cluster, Proposals proposals, SecuritySettings se
     private record Caller(String name, List<String> roles) {}
 
     void list(HttpExchange exchange) {
+        Map<String, List<Credential>> byHolder =
+                cluster.agreed().credentials().values().stream()
+                        .map(TokenRotation::asHolder)
+                        .collect(
+                                Collectors.groupingBy(
+                                        Credential::name, TreeMap::new, Collectors.toList()));
         exchange.json(
                 200,
-                Map.of(
-                        "tokens",
-                        cluster.agreed().credentials().values().stream()
-                                .map(TokenRoutes::document)
-                                .toList()));
+                Map.of("tokens", byHolder.values().stream().map(TokenRoutes::document).toList()));
+    }
+
+    private static Map<String, Object> document(List<Credential> ofHolder) {
+        Map<String, Object> document = document(ofHolder.getLast());
+        if (ofHolder.size() > 1) {
+            document.put("previous", ofHolder.size() - 1);
+        }
+        return document;
     }
 
     private static Map<String, Object> document(Credential credential) {
@@ -56,15 +72,16 @@ record TokenRoutes(ClusterView cluster, Proposals proposals, SecuritySettings se
                 bytes -> {
                     JsonNode body = Json.object(bytes);
                     Credential wished = credential(name, body);
+                    if (!TokenRotation.of(name, cluster.agreed()).isEmpty()) {
+                        throw conflict("the name '" + name + "' is taken; rotate or revoke it");
+                    }
                     boolean isCertificate = body.path("certificate").asBoolean();
                     if (isCertificate && !security.takesCertificates()) {
                         // As the first admin, it would lock everybody out.
-                        throw new RequestRefused(
-                                Problem.of(
-                                        ProblemCode.CONFLICT,
-                                        "no client can present the certificate of '"
-                                                + name
-                                                + "', because this node has no tls.client-ca"));
+                        throw conflict(
+                                "no client can present the certificate of '"
+                                        + name
+                                        + "', because this node has no tls.client-ca");
                     }
                     if (isCertificate || name.equals(Credential.ANONYMOUS)) {
                         add(exchange, wished, Map.of());
@@ -104,16 +121,118 @@ record TokenRoutes(ClusterView cluster, Proposals proposals, SecuritySettings se
     private void add(HttpExchange exchange, Credential credential, Map<String, String> secret) {
         Map<String, Object> answer = document(credential);
         answer.putAll(secret);
-        propose(exchange, new Command.AddCredential(credential), () -> exchange.json(200, answer));
+        propose(exchange, new Command.AddCredential(credential), _ -> exchange.json(200, answer));
+    }
+
+    /** Adds a token and revokes none, so a lost response locks nobody out. */
+    void rotate(HttpExchange exchange, RequestTarget target) {
+        String name = name(target);
+        Credential newest = existing(name).getLast();
+        if (newest.hash().isEmpty()) {
+            throw conflict("'" + name + "' has roles, but no access token to rotate");
+        }
+        String next = TokenRotation.nextName(newest);
+        if (next.length() > Key.MAX_BUCKET_LENGTH) {
+            throw conflict(
+                    "the new token would be stored as '"
+                            + next
+                            + "', which exceeds "
+                            + Key.MAX_BUCKET_LENGTH
+                            + " characters; create a token with a shorter name");
+        }
+        String token = Tokens.create(next);
+        exchange.afterBlocking(
+                () -> new Credential(next, Tokens.hash(token), newest.grants()),
+                added ->
+                        propose(
+                                exchange,
+                                new Command.AddCredential(added),
+                                state -> rotated(exchange, state, newest, added, token)));
+    }
+
+    /** A rotation must not bring back roles that were revoked while it was in progress. */
+    private void rotated(
+            HttpExchange exchange,
+            AgreedState state,
+            Credential from,
+            Credential added,
+            String token) {
+        Credential holder = TokenRotation.asHolder(added);
+        if (from.equals(state.credentials().get(from.name()))) {
+            Map<String, Object> answer = document(holder);
+            answer.put("token", token);
+            exchange.json(200, answer);
+            return;
+        }
+        propose(
+                exchange,
+                new Command.RevokeCredential(added.name()),
+                _ ->
+                        exchange.failed(
+                                conflict(
+                                        "'"
+                                                + holder.name()
+                                                + "' was revoked during the rotation")));
     }
 
     void revoke(HttpExchange exchange, RequestTarget target) {
-        propose(exchange, new Command.RevokeCredential(name(target)), () -> exchange.end(204));
+        String name = name(target);
+        AgreedState state = cluster.agreed();
+        List<Credential> all = TokenRotation.of(name, state);
+        if (all.size() > 1) {
+            // Revokes all of them or none, also for the last admin.
+            for (Credential one : all) {
+                Applied applied = state.apply(new Command.RevokeCredential(one.name()));
+                if (applied.rejected() != null) {
+                    throw new RequestRefused(Proposals.problem(applied.rejected()));
+                }
+                state = applied.state();
+            }
+        }
+        // This node may be behind, so the log decides whether an unknown name exists.
+        revokeFrom(exchange, name, all.isEmpty() ? name : all.getFirst().name(), 0);
+    }
+
+    void revokePrevious(HttpExchange exchange, RequestTarget target) {
+        String name = name(target);
+        List<Credential> all = existing(name);
+        if (all.size() == 1) {
+            // Not a success: this node may not have heard of the rotation yet.
+            throw new RequestRefused(Problem.notFound("'" + name + "' has no previous token"));
+        }
+        revokeFrom(exchange, name, all.getFirst().name(), 1);
+    }
+
+    /** Revokes a holder's tokens, oldest first, until so many are left. */
+    private void revokeFrom(HttpExchange exchange, String holder, String oldest, int kept) {
+        propose(
+                exchange,
+                new Command.RevokeCredential(oldest),
+                state -> {
+                    List<Credential> left = TokenRotation.of(holder, state);
+                    if (left.size() > kept) {
+                        revokeFrom(exchange, holder, left.getFirst().name(), kept);
+                    } else {
+                        exchange.end(204);
+                    }
+                });
+    }
+
+    private List<Credential> existing(String name) {
+        List<Credential> all = TokenRotation.of(name, cluster.agreed());
+        if (all.isEmpty()) {
+            throw new RequestRefused(Problem.notFound("there is no token '" + name + "'"));
+        }
+        return all;
+    }
+
+    private static RequestRefused conflict(String detail) {
+        return new RequestRefused(Problem.of(ProblemCode.CONFLICT, detail));
     }
 
     private static String name(RequestTarget target) {
         target.parameters(Set.of());
-        String name = target.path().substring(target.path().lastIndexOf('/') + 1);
+        String name = target.path().split("/", -1)[3];
         if (!Key.isBucket(name) || name.equals(Authentication.ROOT.name())) {
             throw RequestRefused.badRequest(
                     "the name is '"
@@ -126,12 +245,12 @@ record TokenRoutes(ClusterView cluster, Proposals proposals, SecuritySettings se
         return name;
     }
 
-    private void propose(HttpExchange exchange, Command command, Runnable agreed) {
+    private void propose(HttpExchange exchange, Command command, Consumer<AgreedState> agreed) {
         proposals.proposeOnceUpgraded(
                 exchange,
                 command,
                 RequestHeaders.timeoutNanos(exchange.headers()),
                 SUBJECT,
-                _ -> agreed.run());
+                agreed);
     }
 }

@@ -62,7 +62,7 @@ class AccessTest {
                     route.methods() == null ? Set.<HttpMethod>of() : route.methods()) {
                 String path = route.getName().replaceAll("\\{\\w+}", "x");
                 boolean reads = method.equals(HttpMethod.GET) || method.equals(HttpMethod.HEAD);
-                boolean ofKeys = path.matches("/v1/(kv|strong|locks)/.*");
+                boolean ofKeys = path.matches("/v1/(kv|siblings|strong|locks)/.*");
                 boolean ofAdmins =
                         path.matches("/v1/(tokens|node/b).*")
                                 || (!reads && path.matches("/v1/(cluster|buckets|anti).*"));
@@ -156,6 +156,99 @@ class AccessTest {
 
         assertThat(api.request("GET", "/v1/node").given("WWW-Authenticate")).startsWith("Bearer");
         assertProblem(api.request("DELETE", "/v1/tokens/root", admin), 409, "conflict", "admin:*");
+    }
+
+    @Test
+    void aLoginThatAProxyPassesOnCountsAsNoToken() {
+        String basic = "Authorization: Basic YW5uOnNlY3JldA==";
+        String admin = create("root", "admin");
+        assertProblem(api.request("GET", "/v1/node", basic), 401, "unauthorized", "requires");
+        create("anonymous", "read", admin);
+        assertThat(api.request("GET", "/v1/caller", basic).text()).contains("anonymous");
+    }
+
+    private String rotate(String name, String by) {
+        RawClient.Response made = api.request("POST", "/v1/tokens/" + name + "/rotate", by);
+        assertThat(made.json().path("name").asText()).as(made.text()).isEqualTo(name);
+        return "Authorization: Bearer " + made.json().path("token").asText();
+    }
+
+    private List<Integer> statuses(String... tokens) {
+        return Stream.of(tokens)
+                .map(token -> api.request("GET", "/v1/node", token).status())
+                .toList();
+    }
+
+    @Test
+    void theOnlyAdminRotatesItsTokenAndBothWorkUntilThePreviousIsRevoked() {
+        String first = create("ops", "admin");
+        String second = rotate("ops", first);
+        assertThat(statuses(first, second)).containsExactly(200, 200);
+        assertThat(api.request("GET", "/v1/caller", second).text())
+                .isEqualTo(api.request("GET", "/v1/caller", first).text());
+        assertThat(api.request("GET", "/v1/tokens", second).text())
+                .isEqualTo(
+                        "{\"tokens\":[{\"name\":\"ops\",\"kind\":\"token\",\"roles\":[\"admin:*\"],\"previous\":1}]}");
+        assertProblem(api.request("DELETE", "/v1/tokens/ops", second), 409, "conflict", "admin:*");
+        assertThat(statuses(first, second)).containsExactly(200, 200);
+
+        String third = rotate("ops", second);
+        assertThat(api.request("DELETE", "/v1/tokens/ops/previous", first).status()).isEqualTo(204);
+
+        assertThat(statuses(first, second, third)).containsExactly(401, 401, 200);
+        assertProblem(
+                api.request("DELETE", "/v1/tokens/ops/previous", third),
+                404,
+                "not-found",
+                "previous");
+        assertProblem(
+                api.put("/v1/tokens/ops", "{\"roles\":[\"read\"]}", third),
+                409,
+                "conflict",
+                "taken");
+    }
+
+    @Test
+    void revokingANameRevokesAllItsTokens() {
+        String admin = create("root", "admin");
+        String first = create("shop", "read", admin);
+        String second = rotate("shop", admin);
+        assertThat(api.request("DELETE", "/v1/tokens/shop", admin).status()).isEqualTo(204);
+        assertThat(statuses(first, second)).containsExactly(401, 401);
+    }
+
+    @Test
+    void aRotationAtANodeThatMissedARevocationLeavesNoToken() {
+        String admin = create("root", "admin");
+        create("shop", "read", admin);
+        api.store.missNews(new Command.RevokeCredential("shop"));
+        assertProblem(
+                api.request("POST", "/v1/tokens/shop/rotate", admin), 409, "conflict", "revoked");
+        assertThat(api.store.agreed().credentials()).containsOnlyKeys("root");
+    }
+
+    @Test
+    void aNameThatCannotBeRotatedIsRejectedWithTheReason() {
+        String admin = create("root", "admin");
+        create("anonymous", "read", admin);
+        create("a".repeat(54), "read", admin);
+        create("a".repeat(55), "read", admin);
+        rotate("a".repeat(54), admin);
+        assertProblem(
+                api.request("POST", "/v1/tokens/" + "a".repeat(55) + "/rotate", admin),
+                409,
+                "conflict",
+                "64");
+        assertProblem(
+                api.request("POST", "/v1/tokens/anonymous/rotate", admin),
+                409,
+                "conflict",
+                "no access token");
+        assertProblem(
+                api.request("POST", "/v1/tokens/nobody/rotate", admin),
+                404,
+                "not-found",
+                "'nobody'");
     }
 
     @Test
