@@ -54,6 +54,7 @@
         <micrometer.version>1.17.2</micrometer.version>
         <netty.version>4.2.21.Final</netty.version>
         <nullaway.version>0.14.3</nullaway.version>
+        <openapi-generator.version>7.27.0</openapi-generator.version>
         <opentelemetry.version>1.69.1</opentelemetry.version>
         <picocli.version>4.7.7</picocli.version>
         <selenium.version>4.53.0</selenium.version>

@@ -17,6 +17,8 @@
         <tests.forks>3</tests.forks>
         <!-- These tests run much code briefly: the optimizing JIT compiler would take 40 % of their CPU time. -->
         <tests.jvm.flags>-XX:TieredStopAtLevel=1</tests.jvm.flags>
+        <!-- Only the CI and long tiers download openapi-generator. -->
+        <generator.phase>none</generator.phase>
     </properties>
 
     <dependencies>
@@ -162,6 +164,33 @@
                 <filtering>true</filtering>
             </resource>
         </resources>
+        <plugins>
+            <plugin>
+                <groupId>org.apache.maven.plugins</groupId>
+                <artifactId>maven-dependency-plugin</artifactId>
+                <executions>
+                    <execution>
+                        <!-- A test runs it as a program: its bundled libraries would clash with the node's. -->
+                        <id>openapi-generator</id>
+                        <phase>${generator.phase}</phase>
+                        <goals>
+                            <goal>copy</goal>
+                        </goals>
+                        <configuration>
+                            <artifactItems>
+                                <artifactItem>
+                                    <groupId>org.openapitools</groupId>
+                                    <artifactId>openapi-generator-cli</artifactId>
+                                    <version>${openapi-generator.version}</version>
+                                </artifactItem>
+                            </artifactItems>
+                            <outputDirectory>${project.build.directory}/tools</outputDirectory>
+                            <stripVersion>true</stripVersion>
+                        </configuration>
+                    </execution>
+                </executions>
+            </plugin>
+        </plugins>
     </build>
 
     <profiles>
@@ -184,8 +213,15 @@
             </build>
         </profile>
         <profile>
+            <id>ci</id>
+            <properties>
+                <generator.phase>process-test-resources</generator.phase>
+            </properties>
+        </profile>
+        <profile>
             <id>long</id>
             <properties>
+                <generator.phase>process-test-resources</generator.phase>
                 <!-- The long tests keep the cores busy, and run long enough for the optimizing JIT compiler. -->
                 <tests.forks>2</tests.forks>
                 <tests.jvm.flags/>

@@ -124,9 +124,10 @@ public final class StrongBucket<T> {
     }
 
     private Versioned<T> versioned(String key, @Nullable T value, Response response) {
+        // A proxy may have put W/ before the tag.
         String tag = response.header("ETag");
         return new Versioned<>(
-                key, Optional.ofNullable(value), tag == null ? null : tag.replace("\"", ""));
+                key, Optional.ofNullable(value), tag == null ? null : tag.replaceAll("^W/|\"", ""));
     }
 
     private Request request(String method, String key) {

@@ -15,7 +15,7 @@ final class StrongLine {
      * @param answer to its read, with its value
      */
     static byte[] of(String bucket, byte[] key, ApiClient.Answer answer) {
-        String version = String.valueOf(answer.tag()).replace("\"", "");
+        String version = String.valueOf(answer.tag()).replaceAll("^W/|\"", "");
         Content content = new Content(type(answer), answer.body());
         return ObjectLine.of(ObjectDocument.toJson(Key.of(bucket, key), version, content));
     }

@@ -5,6 +5,7 @@ import coterie.storage.version.Content;
 import io.vertx.core.http.HttpHeaders;
 import java.util.Set;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * {@code /} and {@code /console}: the page's files, which need no token since they hold no data.
@@ -13,8 +14,6 @@ final class ConsoleRoutes {
 
     private static final CharSequence POLICY =
             HttpHeaders.createOptimized("Content-Security-Policy");
-    private static final CharSequence SNIFFING =
-            HttpHeaders.createOptimized("X-Content-Type-Options");
 
     private static final String OWN_FILES_ALONE =
             "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
@@ -32,11 +31,12 @@ final class ConsoleRoutes {
     static void file(HttpExchange exchange, RequestTarget target) {
         target.parameters(Set.of());
         String path = target.path();
-        ConsoleFile file =
-                ConsoleFile.named(
-                        path.equals("/")
-                                ? ConsoleFile.PAGE
-                                : path.substring(path.lastIndexOf('/') + 1));
+        String name =
+                path.equals("/") ? ConsoleFile.PAGE : path.substring(path.lastIndexOf('/') + 1);
+        exchange.afterBlocking(() -> ConsoleFile.named(name), file -> send(exchange, path, file));
+    }
+
+    private static void send(HttpExchange exchange, String path, @Nullable ConsoleFile file) {
         if (file == null) {
             throw new RequestRefused(Problem.notFound("the console has no file '" + path + "'"));
         }
@@ -45,8 +45,7 @@ final class ConsoleRoutes {
         String tag = "\"" + file.digest() + (packs ? "-gzip\"" : "\"");
         exchange.tag(tag)
                 .header(HttpHeaders.VARY, HttpHeaders.ACCEPT_ENCODING)
-                .header(POLICY, OWN_FILES_ALONE)
-                .header(SNIFFING, "nosniff");
+                .header(POLICY, OWN_FILES_ALONE);
         if (ReadAnswer.isKnown(exchange, tag)) {
             exchange.end(304);
         } else if (packs) {

@@ -76,28 +76,13 @@ final class EntityTag {
     }
 
     /**
-     * Whether one of the tags that a condition lists is this one.
+     * Whether one of the tags that a condition lists is this one. A {@code W/} is ignored: nodes
+     * send no weak tags, so it comes from a proxy that compressed the same value.
      *
      * @param condition the text of {@code If-Match} or {@code If-None-Match}, or null where there
      *     is none
-     * @param weak whether a weak tag of the same text counts, as for {@code If-None-Match} (RFC
-     *     9110, §13.1)
      */
-    static boolean listed(@Nullable String condition, String tag, boolean weak) {
-        if (condition == null) {
-            return false;
-        }
-        if (condition.strip().equals("*")) {
-            return true;
-        }
-        int at = condition.indexOf(tag);
-        while (at >= 0) {
-            boolean isWeak = at >= 2 && condition.startsWith("W/", at - 2);
-            if (weak || !isWeak) {
-                return true;
-            }
-            at = condition.indexOf(tag, at + 1);
-        }
-        return false;
+    static boolean listed(@Nullable String condition, String tag) {
+        return condition != null && (condition.strip().equals("*") || condition.contains(tag));
     }
 }

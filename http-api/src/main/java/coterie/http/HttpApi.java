@@ -107,7 +107,9 @@ public final class HttpApi {
         this.vertx = vertx;
         this.idleTimeout = parts.limits().idleTimeout();
         this.meter = new RequestMeter(parts.registry());
-        this.audience = new RequestReport.Audience(meter, parts.cluster(), parts.spans());
+        this.audience =
+                new RequestReport.Audience(
+                        meter, parts.cluster(), parts.spans(), new UnknownHeaders());
         this.clients = new Clients(parts.limits(), parts.maxValueBytes(), parts.registry());
         Reception reception =
                 new Reception(

@@ -255,6 +255,9 @@ final class HttpExchange implements Completable<Void> {
     /** What every answer says. */
     void head(int status) {
         report.answers(status, response.headers());
+        if (status != 204) {
+            BrowserGuard.restrict(response.headers());
+        }
         response.setStatusCode(status);
         response.headers()
                 .set(HttpHeaders.DATE, DATE.now())

@@ -34,10 +34,15 @@ final class ReadAnswer {
                             RequestHeaders.CONSISTENCY,
                             RequestHeaders.SESSION));
 
+    private static final String SIBLINGS = "/v1/siblings/";
+
     private ReadAnswer() {}
 
     static void write(
             HttpExchange exchange, Key key, ReadOutcome.Read read, boolean hasStrongKeys) {
+        // For generated clients, which need one response type and treat 300 as an error.
+        boolean isAlwaysDocument =
+                RequestTarget.of(exchange.request().uri()).path().startsWith(SIBLINGS);
         Siblings siblings = read.siblings();
         exchange.header(HttpHeaders.VARY, SELECTORS);
         evidence(exchange, read.evidence());
@@ -56,18 +61,20 @@ final class ReadAnswer {
                         : null;
         boolean document =
                 single == null
+                        || isAlwaysDocument
                         || Accepted.objectDocument(
                                 listed(exchange, HttpHeaders.ACCEPT), single.contentType());
         String tag = EntityTag.of(key, siblings, document);
         exchange.tag(tag);
-        if (single != null && conditionAnswered(exchange, tag)) {
+        int status = single != null || isAlwaysDocument ? 200 : 300;
+        if (status == 200 && conditionAnswered(exchange, tag)) {
             return;
         }
         if (single != null && !document) {
             ConsoleRoutes.endSandboxed(exchange, single);
         } else {
             byte[] body = ObjectDocument.toJson(key, token, siblings);
-            exchange.end(single == null ? 300 : 200, OBJECT_TYPE, body);
+            exchange.end(status, OBJECT_TYPE, body);
         }
     }
 
@@ -102,7 +109,7 @@ final class ReadAnswer {
     /** What is wrong where {@code If-Match} does not list the tag, or null. */
     static @Nullable Problem failedCondition(HttpExchange exchange, String tag) {
         String ifMatch = listed(exchange, HttpHeaders.IF_MATCH);
-        return ifMatch == null || EntityTag.listed(ifMatch, tag, false)
+        return ifMatch == null || EntityTag.listed(ifMatch, tag)
                 ? null
                 : Problem.of(
                         ProblemCode.PRECONDITION_FAILED,
@@ -111,7 +118,7 @@ final class ReadAnswer {
 
     /** Whether {@code If-None-Match} says that the client has what the tag names. */
     static boolean isKnown(HttpExchange exchange, String tag) {
-        return EntityTag.listed(listed(exchange, HttpHeaders.IF_NONE_MATCH), tag, true);
+        return EntityTag.listed(listed(exchange, HttpHeaders.IF_NONE_MATCH), tag);
     }
 
     /** A list may come in several lines, which mean the same as one (RFC 9110, §5.3). */

@@ -30,11 +30,15 @@ final class RequestReport {
     private static final Logger LOG = LoggerFactory.getLogger(RequestReport.class);
     private static final Logger AUDIT = LoggerFactory.getLogger(Logging.AUDIT);
     private static final CharSequence ID = HttpHeaders.createOptimized("X-Request-Id");
-    private static final CharSequence EXPLAIN = HttpHeaders.createOptimized("Coterie-Explain");
+    static final CharSequence EXPLAIN = HttpHeaders.createOptimized("Coterie-Explain");
     private static final Pattern FIT_FOR_LOGS = Pattern.compile("[!-~]{1,128}");
 
     /** Who hears of all requests. */
-    record Audience(RequestMeter meter, ClusterView cluster, @Nullable Spans spans) {}
+    record Audience(
+            RequestMeter meter,
+            ClusterView cluster,
+            @Nullable Spans spans,
+            UnknownHeaders unknownHeaders) {}
 
     private final Audience audience;
     private final HttpServerRequest request;
@@ -99,6 +103,7 @@ final class RequestReport {
      * Adds to the answer what the client has asked for, and the id where a log or a trace has it.
      */
     void answers(int status, MultiMap headers) {
+        audience.unknownHeaders().report(request.headers(), headers);
         if (explanation != null) {
             headers.set("Coterie-Explanation", explanation.toJson(audience.cluster(), steps()));
         }

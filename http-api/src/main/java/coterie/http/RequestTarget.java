@@ -28,7 +28,8 @@ record RequestTarget(String path, String query) {
     }
 
     /**
-     * The query's parameters, their values decoded once. A {@code +} is a {@code +}.
+     * The query's parameters, their values decoded once. A {@code +} is a space, as HTML forms and
+     * most HTTP libraries write it.
      *
      * @param known the names that are allowed
      * @throws RequestRefused where a name is not known or given twice, or an escape is malformed
@@ -38,7 +39,7 @@ record RequestTarget(String path, String query) {
             return Map.of();
         }
         Map<String, byte[]> parameters = new LinkedHashMap<>();
-        for (String part : query.split("&", -1)) {
+        for (String part : query.replace('+', ' ').split("&", -1)) {
             if (part.isEmpty()) {
                 continue;
             }

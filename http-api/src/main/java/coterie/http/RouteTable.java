@@ -78,6 +78,7 @@ final class RouteTable {
                 reads(ApiOperation.GET, whileOpen(keys::get)),
                 on(PUT, ApiOperation.PUT, whileOpen(keys::put)),
                 on(DELETE, ApiOperation.DELETE, whileOpen(keys::delete)));
+        routes.at("/v1/siblings/{bucket}/{key}", on(GET, ApiOperation.GET, whileOpen(keys::get)));
         routes.at("/v1/kv/{bucket}", reads(LIST, whileOpen(list::list)));
     }
 

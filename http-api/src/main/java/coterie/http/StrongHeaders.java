@@ -6,6 +6,7 @@ import coterie.replication.register.Fence;
 import coterie.replication.register.Version;
 import coterie.ring.Key;
 import io.vertx.core.MultiMap;
+import io.vertx.core.http.HttpHeaders;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -24,9 +25,12 @@ final class StrongHeaders {
                     RequestHeaders.CONTEXT,
                     RequestHeaders.SESSION);
 
-    private static final String REQUEST_ID = "Coterie-Request-Id";
+    static final String REQUEST_ID = "Coterie-Request-Id";
 
-    private static final String FENCE = "Coterie-Fence";
+    static final String FENCE = "Coterie-Fence";
+
+    /** Repeats the entity tag, which proxies change when they compress a response. */
+    static final CharSequence VERSION = HttpHeaders.createOptimized("Coterie-Version");
 
     /** A lock's name is made of what a bucket's is; more digits are above any token. */
     private static final Pattern FENCED = Pattern.compile("([^=]+)=([0-9]{1,19})");
@@ -122,7 +126,9 @@ final class StrongHeaders {
                             + " condition");
         }
         if (match != null) {
-            return new Condition.Unchanged(version(match));
+            return match.equals("*")
+                    ? Condition.Unchanged.ANY
+                    : new Condition.Unchanged(version(match));
         }
         if (noneMatch == null) {
             return Condition.Always.ALWAYS;
@@ -135,14 +141,14 @@ final class StrongHeaders {
     }
 
     private static Version version(String match) {
-        boolean isQuoted = match.length() > 2 && match.startsWith("\"") && match.endsWith("\"");
-        Version version = isQuoted ? Version.parse(match.substring(1, match.length() - 1)) : null;
+        String tag = match.startsWith("W/") ? match.substring(2) : match;
+        boolean isQuoted = tag.length() > 2 && tag.startsWith("\"") && tag.endsWith("\"");
+        Version version = isQuoted ? Version.parse(tag.substring(1, tag.length() - 1)) : null;
         if (version == null) {
             throw RequestRefused.badRequest(
                     "If-Match is '"
                             + match
-                            + "', but on a write it must be one ETag in double quotes: no list, no"
-                            + " *, no weak tag");
+                            + "', but on a write it must be * or one ETag in double quotes");
         }
         return version;
     }
@@ -222,6 +228,13 @@ final class StrongHeaders {
      */
     static Problem failedCondition(MultiMap headers, Key key, @Nullable Version present) {
         String match = headers.get(IF_MATCH);
+        if (present != null && "*".equals(match)) {
+            return Problem.of(
+                    ProblemCode.CONFLICT,
+                    "If-Match is *, but a replica of '"
+                            + key
+                            + "' runs version 0.2.0, which needs an ETag; nothing was written");
+        }
         return failedCondition(
                 match == null ? "If-None-Match is *" : "If-Match is " + match, key, present);
     }

@@ -139,7 +139,8 @@ final class StrongRoutes {
             case StrongOutcome.Changed changed -> {
                 Version version = changed.version();
                 if (version != null) {
-                    exchange.header(HttpHeaders.ETAG, StrongHeaders.tag(version));
+                    exchange.header(HttpHeaders.ETAG, StrongHeaders.tag(version))
+                            .header(StrongHeaders.VERSION, version.toString());
                 }
                 exchange.end(204);
             }
@@ -164,7 +165,7 @@ final class StrongRoutes {
 
     private static void value(HttpExchange exchange, Version version, Content content) {
         String tag = StrongHeaders.tag(version);
-        exchange.tag(tag);
+        exchange.tag(tag).header(StrongHeaders.VERSION, version.toString());
         Problem failed = ReadAnswer.failedCondition(exchange, tag);
         if (failed != null) {
             exchange.problem(failed.with("version", version.toString()));

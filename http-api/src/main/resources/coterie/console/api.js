@@ -43,6 +43,8 @@ export function may(role, bucket = "*") {
  */
 export async function send(path, request = {}) {
   const headers = new Headers(request.headers);
+  // Proves the origin where a proxy has changed the Host header.
+  headers.set("Coterie-Console", "1");
   if (hasToken()) headers.set("Authorization", `Bearer ${sessionStorage.getItem(TOKEN)}`);
   try {
     return await fetch(path, { ...request, headers, cache: "no-store", signal: AbortSignal.timeout(PATIENCE_MILLIS) });
@@ -68,7 +70,7 @@ export async function call(path, request) {
 /** @param {Parameters<typeof send>} request */
 export const json = async (...request) => (await call(...request)).json();
 
-/** A `+` is a plus to the node, so this cannot be left to URLSearchParams. @param {Record<string, string>} parameters */
+/** Nodes of version 0.2.0 take the `+` of URLSearchParams literally. @param {Record<string, string>} parameters */
 export const query = (parameters) =>
   Object.entries(parameters)
     .map(([name, value]) => `${name}=${encodeURIComponent(value)}`)

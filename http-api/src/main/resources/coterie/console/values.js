@@ -93,7 +93,8 @@ export async function heldOf(bucket, answer) {
   if (answer.status >= 400) throw await problemOf(answer);
   if (!bucket.strong) return { values: siblingsOf(await answer.text()), context, version: null };
   const value = ofBytes(answer.headers.get("Content-Type") ?? "", new Uint8Array(await answer.arrayBuffer()));
-  return { values: [value], context, version: answer.headers.get("ETag") };
+  // A proxy that compresses the response puts W/ before the tag.
+  return { values: [value], context, version: answer.headers.get("ETag")?.replace(/^W\//, "") ?? null };
 }
 
 /** @param {Bucket} bucket @param {string} key */

@@ -69,7 +69,7 @@ final class Browser implements AutoCloseable {
                                 "--disable-background-networking",
                                 "--disable-component-update",
                                 "--disable-sync",
-                                "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost");
+                                "--host-resolver-rules=MAP *.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost");
         if (System.getProperty("user.name").equals("root")) {
             options.addArguments("--no-sandbox");
         }
@@ -84,7 +84,7 @@ final class Browser implements AutoCloseable {
         screen(WIDE, 800, "light");
     }
 
-    private static File onPath(String program) {
+    static File onPath(String program) {
         Optional<File> found =
                 Pattern.compile(File.pathSeparator)
                         .splitAsStream(Objects.requireNonNull(System.getenv("PATH")))

@@ -13,10 +13,15 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.ToIntFunction;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -110,6 +115,45 @@ class MixedClusterTest {
                 assertAllIsReadFromAll(cluster, 0, 1, 2, 3);
                 System.out.println(load.assertGood());
             }
+        }
+    }
+
+    @Test
+    void version020FollowsATokenRotationAndWritesNothingForIfMatchAny() throws Exception {
+        String released = ReleasedBuild.classPath("0.2.0", "benchmarks/target/launcher/node");
+        try (ProcessCluster cluster = new ProcessCluster(folder, 3, 3)) {
+            cluster.runs(0, released);
+            cluster.runs(1, released);
+            cluster.startAll();
+            ApiClient api = cluster.client(2);
+            Set<Integer> statuses = new TreeSet<>();
+            for (int i = 0; i < 30; i++) {
+                String key = "/v1/strong/b/" + i;
+                await(
+                        "it is written",
+                        () -> api.request("PUT", key, Map.of(), new byte[1]).status() == 204);
+                int status = api.request("DELETE", key, Map.of("If-Match", "*"), null).status();
+                assertThat(api.get(key).status()).isEqualTo(status == 204 ? 404 : 200);
+                statuses.add(status);
+            }
+            assertThat(statuses).containsExactly(204, 409);
+
+            String url = "--url=" + cluster.url(2);
+            String first =
+                    Ended.of("token", "create", "ops", "--role=admin", url).printed().strip();
+            Path file = Files.writeString(folder.resolve("token"), first);
+            String second =
+                    Ended.of("token", "rotate", "ops", url, "--token-file=" + file)
+                            .printed()
+                            .strip();
+            ToIntFunction<String> atOldNode =
+                    token ->
+                            cluster.client(0)
+                                    .with("Authorization", "Bearer " + token)
+                                    .get("/v1/tokens")
+                                    .status();
+            await("the previous token is revoked", () -> atOldNode.applyAsInt(first) == 401);
+            assertThat(atOldNode.applyAsInt(second)).isEqualTo(200);
         }
     }
 

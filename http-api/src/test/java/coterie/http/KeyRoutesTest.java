@@ -66,9 +66,11 @@ class KeyRoutesTest {
                         "coterie-epoch",
                         "coterie-quorum-met",
                         "coterie-replicas",
+                        "cross-origin-resource-policy",
                         "date",
                         "etag",
-                        "vary");
+                        "vary",
+                        "x-content-type-options");
         assertThat(api.request("GET", "/v1/kv/golden").headers().keySet())
                 .containsExactly(
                         "cache-control",
@@ -76,9 +78,17 @@ class KeyRoutesTest {
                         "content-type",
                         "coterie-coordinator",
                         "coterie-epoch",
-                        "date");
+                        "cross-origin-resource-policy",
+                        "date",
+                        "x-content-type-options");
         assertThat(api.request("GET", "/v1/kv/golden/%zz").headers().keySet())
-                .containsExactly("cache-control", "content-length", "content-type", "date");
+                .containsExactly(
+                        "cache-control",
+                        "content-length",
+                        "content-type",
+                        "cross-origin-resource-policy",
+                        "date",
+                        "x-content-type-options");
     }
 
     @Test
@@ -268,7 +278,7 @@ class KeyRoutesTest {
                 .isEqualTo(200);
         assertThat(api.request("GET", "/v1/kv/b/cond", "If-Match: " + tag).status()).isEqualTo(200);
         assertThat(api.request("GET", "/v1/kv/b/cond", "If-Match: W/" + tag).status())
-                .isEqualTo(412);
+                .isEqualTo(200);
         RawClient.Response differs = api.request("GET", "/v1/kv/b/cond", "If-Match: \"other\"");
         assertThat(differs.status()).isEqualTo(412);
         assertThat(differs.json().get("type").asText())

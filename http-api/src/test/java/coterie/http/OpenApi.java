@@ -26,6 +26,9 @@ final class OpenApi {
                     "connection",
                     "content-type",
                     "content-length",
+                    "coterie-ignored",
+                    "cross-origin-resource-policy",
+                    "x-content-type-options",
                     "x-request-id");
 
     /** Any request may be answered so, which is the operations' {@code default}. */

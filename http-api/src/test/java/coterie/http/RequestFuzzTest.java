@@ -87,7 +87,7 @@ class RequestFuzzTest {
         fuzz(
                 text -> Accepted.objectDocument(text, "a/b"),
                 ObjectDocument.CONTENT_TYPE + ";q=0.5, a/*;q=0.25, */*");
-        fuzz(text -> EntityTag.listed(text, "\"c\"", true), "W/\"a\", \"b\"");
+        fuzz(text -> EntityTag.listed(text, "\"c\""), "W/\"a\", \"b\"");
         fuzz(Tokens::nameOf, "name." + "s".repeat(32));
         CausalContext context = CausalContext.of(List.of(new Dot(new Actor(1, 1), 3)), List.of());
         Fuzz.texts(

@@ -47,7 +47,7 @@ class StrongBadInputTest {
     void aWriteHasOneConditionAndThatIsAVersionOrNothing() {
         for (String match :
                 new String[] {
-                    "*",
+                    "W/*",
                     "",
                     "\"\"",
                     "\"",
@@ -56,7 +56,7 @@ class StrongBadInputTest {
                     "\"C0FFEE-1\"",
                     "\"0c0ffee-1\"",
                     "\"c0ffee-11111111111111111\"",
-                    "W/\"c0ffee-1\"",
+                    "W/c0ffee-1",
                     "\"c0ffee-1\", \"c0ffee-2\""
                 }) {
             String expected = "If-Match is '" + match + "'";

@@ -54,10 +54,18 @@ class StrongRoutesTest {
     @Test
     void answersHaveTheseHeadersAndNoOthers() {
         assertThat(api.put(K, "x").headers().keySet())
-                .containsExactly("cache-control", "date", "etag");
+                .containsExactly("cache-control", "coterie-version", "date", "etag");
         RawClient.Response got = api.request("GET", K);
         assertThat(got.headers().keySet())
-                .containsExactly("cache-control", "content-length", "content-type", "date", "etag");
+                .containsExactly(
+                        "cache-control",
+                        "content-length",
+                        "content-type",
+                        "coterie-version",
+                        "cross-origin-resource-policy",
+                        "date",
+                        "etag",
+                        "x-content-type-options");
         assertThat(got.header("Cache-Control")).isEqualTo("no-cache");
     }
 
@@ -123,7 +131,7 @@ class StrongRoutesTest {
         assertThat(api.request("GET", K, "If-None-Match: *").status()).isEqualTo(304);
         assertThat(api.request("GET", K, "If-Match: \"other\", " + tag).status()).isEqualTo(200);
         assertThat(api.request("GET", K, "If-Match: *").status()).isEqualTo(200);
-        assertThat(api.request("GET", K, "If-Match: W/" + tag).status()).isEqualTo(412);
+        assertThat(api.request("GET", K, "If-Match: W/" + tag).status()).isEqualTo(200);
         RawClient.Response differs = api.request("GET", K, "If-Match: \"other\"");
         assertProblem(differs, 412, "precondition-failed", "\"other\"", tag);
         assertThat(differs.json().get("version").asText()).isEqualTo("c0ffee-1");

@@ -28,9 +28,17 @@ public sealed interface Condition {
 
     /** The key has the value that this write left. */
     record Unchanged(Version since) implements Condition {
+
+        /**
+         * The key has any value. A reserved version stands for this, so that a proposer of 0.2.0
+         * can decode the condition, and fails it without writing.
+         */
+        public static final Unchanged ANY =
+                new Unchanged(new Version(0x6b1d_93c4_57e0_a28fL, Long.MIN_VALUE));
+
         @Override
         public boolean holds(State state) {
-            return state.isPresent() && since.equals(state.version());
+            return state.isPresent() && (equals(ANY) || since.equals(state.version()));
         }
     }
 }
