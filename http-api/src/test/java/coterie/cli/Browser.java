@@ -69,7 +69,8 @@ final class Browser implements AutoCloseable {
                                 "--disable-background-networking",
                                 "--disable-component-update",
                                 "--disable-sync",
-                                "--host-resolver-rules=MAP *.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost");
+                                "--host-resolver-rules=MAP *.test 127.0.0.1, MAP * ~NOTFOUND,"
+                                        + " EXCLUDE 127.0.0.1, EXCLUDE localhost");
         if (System.getProperty("user.name").equals("root")) {
             options.addArguments("--no-sandbox");
         }

@@ -14,6 +14,7 @@ import java.net.SocketTimeoutException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -30,18 +31,22 @@ class NameResolutionTest {
 
     @TempDir private Path folder;
 
-    private NodeUnderTest start() throws IOException {
+    /** Closed by JUnit, so that a test that hangs leaves no process. */
+    @AutoClose private NodeUnderTest node;
+
+    private void start() throws IOException {
         peerIsAt("127.0.0.1");
-        return NodeUnderTest.start(
-                folder,
-                List.of("-Djdk.net.hosts.file=" + folder.resolve("hosts")),
-                "serve",
-                "--id=n1",
-                "--data=" + folder.resolve("data"),
-                "--storage.shards=1",
-                "--http=127.0.0.1:" + ports.get(0),
-                "--peer=127.0.0.1:" + ports.get(1),
-                "--cluster=n1=127.0.0.1:" + ports.get(1) + ",n2=n2.test:" + ports.get(2));
+        node =
+                NodeUnderTest.start(
+                        folder,
+                        List.of("-Djdk.net.hosts.file=" + folder.resolve("hosts")),
+                        "serve",
+                        "--id=n1",
+                        "--data=" + folder.resolve("data"),
+                        "--storage.shards=1",
+                        "--http=127.0.0.1:" + ports.get(0),
+                        "--peer=127.0.0.1:" + ports.get(1),
+                        "--cluster=n1=127.0.0.1:" + ports.get(1) + ",n2=n2.test:" + ports.get(2));
     }
 
     private void peerIsAt(String address) throws IOException {
@@ -53,17 +58,16 @@ class NameResolutionTest {
 
     @Test
     void aNodeRespondsWhileItsResolverHangs() throws Exception {
-        try (NodeUnderTest node = start()) {
-            ApiClient api = new ApiClient(node.line().replace("ready ", ""));
-            Path pipe = folder.resolve("pipe");
-            assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
-            Path hosts = Files.move(pipe, folder.resolve("hosts"), ATOMIC_MOVE);
+        start();
+        ApiClient api = new ApiClient(node.line().replace("ready ", ""));
+        Path pipe = folder.resolve("pipe");
+        assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
+        Path hosts = Files.move(pipe, folder.resolve("hosts"), ATOMIC_MOVE);
 
-            // Opening the pipe waits for a lookup, which then waits until the pipe is closed.
-            try (OutputStream _ = Files.newOutputStream(hosts)) {
-                assertThat(api.get("/health/live").status()).isEqualTo(200);
-                assertThat(api.get("/v1/node").status()).isEqualTo(200);
-            }
+        // Opening the pipe waits for a lookup, which then waits until the pipe is closed.
+        try (OutputStream _ = Files.newOutputStream(hosts)) {
+            assertThat(api.get("/health/live").status()).isEqualTo(200);
+            assertThat(api.get("/v1/node").status()).isEqualTo(200);
         }
     }
 
@@ -71,9 +75,9 @@ class NameResolutionTest {
     void theNextAttemptGoesToAPeersNewAddress() throws Exception {
         try (ServerSocket peer =
                         new ServerSocket(ports.get(2), 1, InetAddress.getLoopbackAddress());
-                ServerSocket moved = new ServerSocket();
-                NodeUnderTest _ = start()) {
+                ServerSocket moved = new ServerSocket()) {
             moved.bind(new InetSocketAddress("127.0.0.2", ports.get(2)));
+            start();
             try (Socket _ = peer.accept()) {
                 peerIsAt("127.0.0.2");
             }

@@ -68,7 +68,7 @@ class ProxiesTest {
                         .header("Content-Type", "text/plain");
         for (String header : headers) {
             String[] parts = header.split(": ", 2);
-            request.header(parts[0], parts[1]);
+            request.setHeader(parts[0], parts[1]);
         }
         return HTTP.send(request.build(), HttpResponse.BodyHandlers.ofString());
     }
@@ -186,7 +186,7 @@ class ProxiesTest {
                 "PUT",
                 cluster.url(0) + "/v1/kv/scripts/s",
                 "document.title = 'ran'",
-                "Coterie-W: all");
+                "Content-Type: text/javascript");
         try (ReverseProxy proxy = proxy(Setup.USUAL_NGINX);
                 Browser browser = new Browser()) {
             String url = proxy.url().replace("127.0.0.1", "kv.test");
@@ -199,13 +199,15 @@ class ProxiesTest {
             assertThat(send("GET", cluster.url(0) + "/v1/strong/accounts/ada", "").body())
                     .isEqualTo("90");
 
-            browser.open(url.replace("kv.test", "other.test") + "/health/live");
             String load =
                     """
                     const script = Object.assign(document.createElement("script"), { src: arguments[0] });
                     document.body.append(script);
                     return new Promise((end) => (script.onload = script.onerror = (event) => end(event.type)));
                     """;
+            browser.open(url + "/health/live");
+            assertThat(browser.run(load, url + "/v1/kv/scripts/s")).isEqualTo("load");
+            browser.open(url.replace("kv.test", "other.test") + "/health/live");
             assertThat(browser.run(load, url + "/v1/kv/scripts/s")).isEqualTo("error");
         }
     }
