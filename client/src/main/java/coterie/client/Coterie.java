@@ -26,8 +26,10 @@ public final class Coterie {
 
     private final Nodes nodes;
     private final Map<String, String> headers;
+    private final Duration timeout;
 
-    private Coterie(Nodes nodes, Map<String, String> headers) {
+    private Coterie(Nodes nodes, Map<String, String> headers, Duration timeout) {
+        this.timeout = timeout;
         this.nodes = nodes;
         this.headers = headers;
     }
@@ -49,6 +51,7 @@ public final class Coterie {
         private @Nullable SSLContext tls;
         private Duration patience = Duration.ofSeconds(10);
         private int attempts = 5;
+        private boolean probes;
 
         private Builder(List<String> urls) {
             this.urls = urls;
@@ -104,9 +107,21 @@ public final class Coterie {
             return this;
         }
 
+        /**
+         * Checks that a node responds before it gets a write that cannot be retried, so that the
+         * write goes to the next node if this one is frozen. The check costs one more request, and
+         * is skipped for a node that has responded within the last second.
+         */
+        public Builder probeBeforeWrites() {
+            probes = true;
+            return this;
+        }
+
         public Coterie build() {
             return new Coterie(
-                    new Nodes(urls, Connections.of(tls, urls), patience, attempts), headers);
+                    new Nodes(urls, Connections.of(tls, urls), attempts, probes),
+                    headers,
+                    patience);
         }
     }
 
@@ -114,14 +129,19 @@ public final class Coterie {
     public Coterie with(String header, String value) {
         Map<String, String> more = new LinkedHashMap<>(headers);
         more.put(header, value);
-        return new Coterie(nodes, more);
+        return new Coterie(nodes, more, timeout);
+    }
+
+    /** The same client with another timeout for each attempt, see {@link Builder#patience}. */
+    public Coterie withTimeout(Duration time) {
+        return new Coterie(nodes, headers, time);
     }
 
     /**
      * The same client for other members, by the {@code HOST:PORT} that {@code /v1/cluster} gives.
      */
     public Coterie at(String... addresses) {
-        return new Coterie(nodes.at(addresses), headers);
+        return new Coterie(nodes.at(addresses), headers, timeout);
     }
 
     /**
@@ -158,7 +178,7 @@ public final class Coterie {
      * The same where it may have been sent before, so that no failure says that nothing was done.
      */
     CompletableFuture<Response> send(Request request, boolean wasSent) {
-        return nodes.send(request.withDefaults(headers), false, wasSent);
+        return nodes.send(request.withDefaults(headers), timeout, false, wasSent);
     }
 
     /**
@@ -166,6 +186,6 @@ public final class Coterie {
      * which blocks.
      */
     public CompletableFuture<Response> open(Request request) {
-        return nodes.send(request.withDefaults(headers), true, false);
+        return nodes.send(request.withDefaults(headers), timeout, true, false);
     }
 }

@@ -1,8 +1,5 @@
 package coterie.client;
 
-import java.net.ConnectException;
-import java.nio.channels.UnresolvedAddressException;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** A request has failed: the cluster answered with a problem, or nobody answered. */
@@ -28,19 +25,8 @@ public final class CoterieException extends RuntimeException {
         this.mayHaveApplied = mayHaveApplied;
     }
 
-    static CoterieException unreachable(String url, Throwable cause, boolean mayHaveApplied) {
-        String unsaid =
-                cause instanceof ConnectException
-                        ? (causedBy(cause, UnresolvedAddressException.class)
-                                ? "unknown host"
-                                : "Connection refused")
-                        : "no response in time";
-        return new CoterieException(
-                0,
-                "unreachable",
-                url + ": " + Objects.requireNonNullElse(cause.getMessage(), unsaid),
-                mayHaveApplied,
-                cause);
+    static CoterieException unreachable(String detail, Throwable cause, boolean mayHaveApplied) {
+        return new CoterieException(0, "unreachable", detail, mayHaveApplied, cause);
     }
 
     static boolean causedBy(@Nullable Throwable failure, Class<?> type) {

@@ -14,6 +14,7 @@ import java.net.http.HttpResponse.BodySubscribers;
 import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -39,14 +40,21 @@ final class Nodes {
     /** A long body gets a millisecond more for so many bytes. */
     private static final int BYTES_PER_MILLI = 64;
 
+    /** For so long after a response, a node is not probed again. */
+    private static final Duration TRUSTED = Duration.ofSeconds(1);
+
+    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(3);
+    private static final Request PROBE = Request.of("GET", "/health/live");
+
     private final List<String> urls;
     private final HttpClient http;
-    private final Duration patience;
     private final int attempts;
+    private final boolean probes;
     private final AtomicInteger turn = new AtomicInteger();
     private final Map<String, Long> silentSinceNanos = new ConcurrentHashMap<>();
+    private final Map<String, Long> respondedAtNanos = new ConcurrentHashMap<>();
 
-    Nodes(List<String> urls, HttpClient http, Duration patience, int attempts) {
+    Nodes(List<String> urls, HttpClient http, int attempts, boolean probes) {
         if (urls.isEmpty()
                 || !urls.stream().allMatch(url -> url.matches("https?://[^/?#\\s]+[^?#\\s]*"))) {
             throw new IllegalArgumentException(
@@ -54,18 +62,18 @@ final class Nodes {
         }
         this.urls = urls.stream().map(url -> url.replaceFirst("/$", "")).toList();
         this.http = http;
-        this.patience = patience;
+        this.probes = probes;
         this.attempts = attempts;
     }
 
     Nodes at(String... addresses) {
         String scheme = urls.get(0).replaceFirst("://.*", "://");
-        return new Nodes(
-                Stream.of(addresses).map(scheme::concat).toList(), http, patience, attempts);
+        return new Nodes(Stream.of(addresses).map(scheme::concat).toList(), http, attempts, probes);
     }
 
-    CompletableFuture<Response> send(Request request, boolean streams, boolean wasSent) {
-        return new Call(request, streams, wasSent).attempt();
+    CompletableFuture<Response> send(
+            Request request, Duration timeout, boolean streams, boolean wasSent) {
+        return new Call(request, timeout, streams, wasSent).attempt();
     }
 
     /**
@@ -85,15 +93,18 @@ final class Nodes {
     private final class Call {
 
         private final Request request;
+        private final Duration timeout;
         private final boolean streams;
         private final Instant lastRetry = Instant.now().plus(LONGEST_RETRY);
+        private final Map<String, String> failures = new LinkedHashMap<>();
         private int node = turn.getAndIncrement();
         private int made;
         private boolean isInDoubt;
 
-        Call(Request request, boolean streams, boolean wasSent) {
+        Call(Request request, Duration timeout, boolean streams, boolean wasSent) {
             this.isInDoubt = wasSent;
             this.request = request;
+            this.timeout = timeout;
             this.streams = streams;
         }
 
@@ -101,9 +112,30 @@ final class Nodes {
         CompletableFuture<Response> attempt() {
             made++;
             String url = nextUrl();
-            return exchange(url)
+            if (!needsProbe(url)) {
+                return sendTo(url);
+            }
+            Duration limit = timeout.compareTo(PROBE_TIMEOUT) < 0 ? timeout : PROBE_TIMEOUT;
+            return exchange(url, PROBE, limit, false)
                     .handle((answer, failure) ->
-                            failure == null ? answered(answer) : failed(url, failure))
+                            failure == null ? sendTo(url) : failed(url, failure, true))
+                    .thenCompose(Function.identity());
+        }
+
+        /** A write that a frozen node has received cannot be sent to the next node. */
+        private boolean needsProbe(String url) {
+            Long responded = respondedAtNanos.get(url);
+            return probes
+                    && made < Math.min(attempts, urls.size())
+                    && !request.isRepeatable()
+                    && (responded == null || System.nanoTime() - responded > TRUSTED.toNanos());
+        }
+
+        @SuppressWarnings("FutureReturnValueIgnored") // the inner future is unwrapped at once
+        private CompletableFuture<Response> sendTo(String url) {
+            return exchange(url, request, timeout, streams)
+                    .handle((answer, failure) ->
+                            failure == null ? answered(answer) : failed(url, failure, false))
                     .thenCompose(Function.identity());
         }
 
@@ -119,29 +151,30 @@ final class Nodes {
             }
         }
 
-        private CompletableFuture<HttpResponse<InputStream>> exchange(String url) {
-            byte[] body = request.body();
+        private CompletableFuture<HttpResponse<InputStream>> exchange(
+                String url, Request message, Duration limit, boolean isStreamed) {
+            byte[] body = message.body();
             HttpRequest.Builder builder;
             try {
-                builder = HttpRequest.newBuilder(Connections.uri(url, request.target()));
+                builder = HttpRequest.newBuilder(Connections.uri(url, message.target()));
             } catch (IOException e) {
                 return CompletableFuture.failedFuture(e);
             }
             // The publisher of arrays would copy all of a long body at once.
             builder.method(
-                    request.method(),
+                    message.method(),
                     body.length == 0
                             ? BodyPublishers.noBody()
                             : BodyPublishers.fromPublisher(
                                     BodyPublishers.ofInputStream(
                                             () -> new ByteArrayInputStream(body)),
                                     body.length));
-            request.headers().forEach(builder::header);
+            message.headers().forEach(builder::header);
             CompletableFuture<HttpResponse<InputStream>> sent =
                     http.sendAsync(
                             builder.build(),
                             head ->
-                                    streams && head.statusCode() < 400
+                                    isStreamed && head.statusCode() < 400
                                             ? BodySubscribers.ofInputStream()
                                             : BodySubscribers.mapping(
                                                     BodySubscribers.ofByteArray(),
@@ -149,17 +182,18 @@ final class Nodes {
             // The JDK's own time-out ends with the answer's head.
             return sent.copy()
                     .orTimeout(
-                            patience.toMillis() + body.length / BYTES_PER_MILLI,
-                            TimeUnit.MILLISECONDS)
+                            limit.toMillis() + body.length / BYTES_PER_MILLI, TimeUnit.MILLISECONDS)
                     .whenComplete((answer, failure) -> {
                         if (failure != null) {
                             sent.cancel(true);
+                        } else {
+                            respondedAtNanos.put(url, System.nanoTime());
                         }
                     });
         }
 
         private CompletableFuture<Response> answered(HttpResponse<InputStream> answer) {
-            Response response = new Response(answer, patience, request.isRead(), isInDoubt);
+            Response response = new Response(answer, timeout, request.isRead(), isInDoubt);
             boolean mayPass =
                     response.status() == 429
                             || (response.status() >= 502 && response.status() <= 504);
@@ -168,22 +202,27 @@ final class Nodes {
                     : CompletableFuture.completedFuture(response);
         }
 
-        private CompletableFuture<Response> failed(String url, Throwable failure) {
+        private CompletableFuture<Response> failed(
+                String url, Throwable failure, boolean wasProbe) {
             Throwable cause =
                     failure instanceof CompletionException
                             ? Objects.requireNonNullElse(failure.getCause(), failure)
                             : failure;
             boolean wasNotSent =
-                    cause instanceof ConnectException
+                    wasProbe
+                            || cause instanceof ConnectException
                             || cause instanceof HttpConnectTimeoutException
                             || cause instanceof UnknownHostException
                             || (cause instanceof SSLHandshakeException
                                     && CoterieException.causedBy(
                                             cause, CertificateException.class));
             silentSinceNanos.put(url, System.nanoTime());
+            failures.put(url, url + ": " + FailureText.of(url, cause));
             CoterieException silence =
                     CoterieException.unreachable(
-                            url, cause, isInDoubt || !(wasNotSent || request.isRead()));
+                            String.join("; ", failures.values()),
+                            cause,
+                            isInDoubt || !(wasNotSent || request.isRead()));
             return mayRetry(silence) ? retry() : CompletableFuture.failedFuture(silence);
         }
 

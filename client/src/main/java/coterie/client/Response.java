@@ -23,6 +23,7 @@ public final class Response {
     private final boolean isToRead;
     private final boolean followsDoubt;
     private byte @Nullable [] body;
+    private volatile boolean hasStalled;
 
     /**
      * @param followsDoubt whether an earlier sending of the request may have taken effect
@@ -63,11 +64,17 @@ public final class Response {
             body = all;
             return all;
         } catch (IOException e) {
-            throw CoterieException.unreachable(
-                    answer.uri().getScheme() + "://" + answer.uri().getRawAuthority(),
-                    new IOException("the response is truncated", e),
-                    !isToRead);
+            throw CoterieException.unreachable(truncated(), e, !isToRead);
         }
+    }
+
+    private String truncated() {
+        return answer.uri().getScheme()
+                + "://"
+                + answer.uri().getRawAuthority()
+                + (hasStalled
+                        ? ": the rest of the response did not arrive in time"
+                        : ": the response is truncated");
     }
 
     /**
@@ -86,11 +93,14 @@ public final class Response {
                                                 false, patience.toMillis(), TimeUnit.MILLISECONDS)
                                         .thenAccept(isInTime -> {
                                             if (!isInTime) {
+                                                hasStalled = true;
                                                 giveUp(raw);
                                             }
                                         });
                         try {
                             return raw.read(bytes, from, length);
+                        } catch (IOException e) {
+                            throw new IOException(truncated(), e);
                         } finally {
                             read.complete(true);
                         }
@@ -121,7 +131,8 @@ public final class Response {
      * @throws CoterieException where it is one
      */
     public Response successful() {
-        if (status() >= 400) {
+        // Nodes never redirect, so a request that a proxy redirects has not reached one.
+        if (status() > 300 && status() != 304) {
             throw problem();
         }
         return this;

@@ -85,6 +85,7 @@ class RetriesTest {
         "write, 502 proxy, 1, unknown",
         "write, 500 internal, 1, unknown",
         "write, 403 forbidden, 1, refused",
+        "write, 301 proxy, 1, refused",
         "read, 503 quorum-not-met, 2, done",
         "read, 404 proxy, 1, refused",
         "strong, breaks, 2, done",
@@ -132,6 +133,11 @@ class RetriesTest {
                 .hasMessageContaining("no response in time");
         assertThatThrownBy(() -> client.open(Request.of("GET", "/")).join().body())
                 .hasMessageContaining("unreachable");
+    }
+
+    @Test
+    void namesAndQueriesArePercentEncoded() {
+        assertThat(Request.escape("a+b c:d/e")).isEqualTo("a%2Bb%20c%3Ad%2Fe");
     }
 
     @Test

@@ -1,0 +1,84 @@
+package coterie.client;
+
+import static coterie.client.CoterieException.causedBy;
+
+import java.net.ConnectException;
+import java.net.NoRouteToHostException;
+import java.net.ProtocolException;
+import java.net.UnknownHostException;
+import java.net.http.HttpConnectTimeoutException;
+import java.nio.channels.UnresolvedAddressException;
+import java.security.cert.CertPathBuilderException;
+import java.security.cert.CertPathValidatorException;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateExpiredException;
+import java.security.cert.CertificateNotYetValidException;
+import java.util.concurrent.TimeoutException;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+
+/** Why a node did not respond, in the user's terms. The JDK's messages describe its internals. */
+final class FailureText {
+
+    private FailureText() {}
+
+    static String of(String url, Throwable failure) {
+        if (causedBy(failure, UnresolvedAddressException.class)
+                || causedBy(failure, UnknownHostException.class)) {
+            return "unknown host";
+        }
+        if (causedBy(failure, HttpConnectTimeoutException.class)) {
+            return "no connection in time";
+        }
+        if (causedBy(failure, TimeoutException.class)) {
+            return "no response in time";
+        }
+        if (causedBy(failure, NoRouteToHostException.class) || says(failure, "unreachable")) {
+            return "no route to the host";
+        }
+        if (causedBy(failure, ConnectException.class)) {
+            return "Connection refused";
+        }
+        if (causedBy(failure, SSLException.class)) {
+            return tls(failure);
+        }
+        if (causedBy(failure, ProtocolException.class)) {
+            return "the response is not HTTP; check the port, and whether it needs https://";
+        }
+        return "the connection was closed before the response was complete; the node may have"
+                + (url.startsWith("https:")
+                        ? " stopped, or may require a client certificate"
+                        : " stopped, or may require https://");
+    }
+
+    private static String tls(Throwable failure) {
+        if (causedBy(failure, CertificateExpiredException.class)) {
+            return "the node's certificate has expired";
+        }
+        if (causedBy(failure, CertificateNotYetValidException.class)) {
+            return "the node's certificate is not valid yet; check the clocks";
+        }
+        if (causedBy(failure, CertPathBuilderException.class)
+                || causedBy(failure, CertPathValidatorException.class)) {
+            return "the node's certificate is not issued by a trusted CA";
+        }
+        if (causedBy(failure, CertificateException.class)) {
+            return says(failure, "No subject alternative") || says(failure, "No name matching")
+                    ? "the node's certificate is not valid for this host name"
+                    : "the node's certificate is not valid for a TLS server";
+        }
+        if (says(failure, "plaintext") || says(failure, "record version")) {
+            return "this port does not use TLS; use http://";
+        }
+        return says(failure, "certificate") || says(failure, "unknown_ca")
+                ? "the node requires a client certificate from a CA that it trusts"
+                : "the TLS connection failed; check that this is the client port, and uses TLS";
+    }
+
+    /** The JDK has no exception types for these causes. */
+    private static boolean says(@Nullable Throwable failure, String text) {
+        return failure != null
+                && (String.valueOf(failure.getMessage()).contains(text)
+                        || says(failure.getCause(), text));
+    }
+}
