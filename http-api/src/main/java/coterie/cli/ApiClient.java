@@ -6,14 +6,17 @@ import coterie.client.CoterieException;
 import coterie.client.Request;
 import coterie.client.Response;
 import coterie.http.PercentText;
+import coterie.ring.Key;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -25,16 +28,28 @@ final class ApiClient {
 
     static final String OBJECT_DOCUMENT = "application/vnd.coterie.object+json";
 
+    static final String TIMEOUT_HEADER = "Coterie-Timeout-Ms";
+
     /** Beyond the longest time that a request may ask for. */
-    private static final Duration PATIENCE = Duration.ofSeconds(70);
+    static final Duration LONGEST_TIMEOUT = Duration.ofSeconds(70);
+
+    /** For a request without {@link #TIMEOUT_HEADER}, which a node gives up after 5 s. */
+    private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
+
+    /** Added to {@link #TIMEOUT_HEADER}, so that a healthy node can report its own timeout. */
+    private static final Duration GRACE = Duration.ofSeconds(2);
+
+    /** What proxies remove when they normalize a path: empty segments, {@code .} and {@code ..}. */
+    private static final Pattern FRAGILE_KEY = Pattern.compile("^/|//|(^|/)\\.\\.?(/|\\z)");
 
     private final Coterie client;
+    private volatile boolean keepsPaths;
 
     /**
      * @param url of any node, as {@code http://HOST:PORT}
      */
     ApiClient(String url) {
-        this(builder(url).build());
+        this(builder(url).patience(LONGEST_TIMEOUT).build());
     }
 
     ApiClient(Coterie client) {
@@ -46,12 +61,20 @@ final class ApiClient {
 
     /** A command tries each node once, and leaves the rest to whoever runs it. */
     static Coterie.Builder builder(String... urls) {
-        return Coterie.builder(urls).patience(PATIENCE).attempts(urls.length);
+        return Coterie.builder(urls)
+                .patience(DEFAULT_TIMEOUT)
+                .attempts(urls.length)
+                .probeBeforeWrites();
     }
 
     /** The same with a header on each request. */
     ApiClient with(String header, String value) {
         return new ApiClient(client.with(header, value));
+    }
+
+    /** The same with another timeout for requests that have no {@link #TIMEOUT_HEADER}. */
+    ApiClient withTimeout(Duration timeout) {
+        return new ApiClient(client.withTimeout(timeout));
     }
 
     /** The same for a member, by its {@code HOST:PORT}. */
@@ -106,10 +129,17 @@ final class ApiClient {
          * @throws ProblemException where it is one
          */
         Answer successful() {
-            if (status >= 400) {
+            // Nodes never redirect, so a request that a proxy redirects has not reached one.
+            if (status > 300 && status != 304) {
                 throw ProblemException.of(this);
             }
             return this;
+        }
+
+        /** Whether a node, and not a proxy, says that this very key has no value. */
+        boolean isAbsenceOf(Key key) {
+            return status == 404
+                    && new String(body, StandardCharsets.UTF_8).contains("'" + key + "'");
         }
 
         /** The same, but that there is nothing counts as an answer, too. */
@@ -143,22 +173,38 @@ final class ApiClient {
 
     /** The body of a long answer. */
     InputStream download(String target) {
-        Response response = open(Request.of("GET", target));
-        if (response.status() >= 400) {
+        Response response = withTimeout(LONGEST_TIMEOUT).open(Request.of("GET", target));
+        if (response.status() != 200) {
             throw ProblemException.of(answer(response));
         }
         return response.stream();
     }
 
     private Response open(Request request) {
+        request.headers().forEach(ApiClient::requireSendable);
+        String millis = request.headers().getOrDefault(TIMEOUT_HEADER, "");
+        // The node rejects any other value, and names the limits.
+        Coterie timed =
+                millis.matches("[0-9]{1,5}")
+                        ? client.withTimeout(GRACE.plusMillis(Integer.parseInt(millis)))
+                        : client;
         try {
-            return client.open(request).join();
+            return timed.open(request).join();
         } catch (CompletionException e) {
             throw e.getCause() instanceof CoterieException silence
-                    ? new UnreachableException(silence.detail(), e)
+                    ? new UnreachableException(silence)
                     : e;
         } catch (IllegalArgumentException e) {
             throw new ProblemException("bad-request: " + e.getMessage());
+        }
+    }
+
+    private static void requireSendable(String header, String value) {
+        if (value.chars().anyMatch(c -> c > 0xFF || c == 0x7F || (c < ' ' && c != '\t'))) {
+            throw new ProblemException(
+                    "bad-request: the value of "
+                            + header
+                            + " has a control character or a character outside Latin-1");
         }
     }
 
@@ -171,8 +217,44 @@ final class ApiClient {
                     response.header("Content-Type"),
                     response.body());
         } catch (CoterieException e) {
-            throw new UnreachableException(e.detail(), e);
+            throw new UnreachableException(e);
         }
+    }
+
+    /**
+     * Fails if a proxy would turn the key into another one. That is tested once, with an absent
+     * key, which the node names in its response.
+     */
+    void requireIntactPath(String bucket, byte[] key) {
+        if (keepsPaths
+                || !FRAGILE_KEY.matcher(new String(key, StandardCharsets.ISO_8859_1)).find()
+                || !Key.isBucket(bucket)
+                || key.length > Key.MAX_KEY_BYTES) {
+            return;
+        }
+        Key probe =
+                Key.of(
+                        bucket,
+                        ("/" + UUID.randomUUID() + "//a/./b/../c")
+                                .getBytes(StandardCharsets.UTF_8));
+        Answer answer =
+                request(
+                        "GET",
+                        KeySpace.ORDINARY.path(bucket, probe.bytes()),
+                        Map.of("Coterie-R", "one"),
+                        null);
+        if (!answer.isAbsenceOf(probe)) {
+            answer.successfulOrAbsent();
+            throw changedPath(Key.of(bucket, key));
+        }
+        keepsPaths = true;
+    }
+
+    static ProblemException changedPath(Key key) {
+        return new ProblemException(
+                "path-changed: a proxy does not pass on the path of '"
+                        + key
+                        + "' unchanged; use the URL of a node, or turn off the proxy's path normalization");
     }
 
     /** A bucket's properties. */

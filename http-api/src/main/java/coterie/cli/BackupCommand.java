@@ -6,6 +6,8 @@ import coterie.storage.lmdb.DurableFile;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -27,41 +29,129 @@ final class BackupCommand implements Subcommand {
 
     @Mixin private final ClientOptions client = new ClientOptions();
 
-    @Parameters(paramLabel = "FILE", description = "the backup file; an existing file is replaced")
+    @Parameters(
+            paramLabel = "FILE",
+            description = "the backup file, or - for standard output; an existing file is replaced")
     private Path file = Path.of("");
 
     @Override
     public Integer call() throws IOException {
+        if (file.equals(StandardStream.NAME)) {
+            print();
+        } else {
+            save();
+        }
+        return 0;
+    }
+
+    private void save() throws IOException {
         if (Files.exists(file) && !Files.isRegularFile(file)) {
             throw new ProblemException("backup-failed: " + file + " is not a file");
         }
-        // Only its owner may read a temporary file, and so the backup.
         Path folder = Objects.requireNonNull(file.toAbsolutePath().getParent());
-        Path part = Files.createTempFile(folder, file.getFileName() + ".", ".part");
-        part.toFile().deleteOnExit();
-        try (InputStream in = client.client().download("/v1/node/backup");
-                FileOutputStream out = new FileOutputStream(part.toFile())) {
-            long bytes = in.transferTo(out);
-            out.getFD().sync();
-            BackupFile backup = BackupFile.open(part);
-            backup.check();
+        Path part = null;
+        try {
+            // Only its owner may read a temporary file, and so the backup.
+            part = Files.createTempFile(folder, file.getFileName() + ".", ".part");
+            part.toFile().deleteOnExit();
+            String summary;
+            try (FileOutputStream out = new FileOutputStream(part.toFile())) {
+                summary = download(out);
+                out.getFD().sync();
+            }
             Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
             DurableFile.syncDirectory(folder);
-            System.out.println(
-                    file
-                            + ": "
-                            + backup.manifest().node()
-                            + " at "
-                            + Instant.ofEpochMilli(backup.manifest().takenAtMillis())
-                            + ", "
-                            + bytes
-                            + " bytes");
-            return 0;
+            System.out.println(file + ": " + summary);
         } catch (IOException e) {
             throw new ProblemException(
                     "backup-failed: " + file + " was not changed: " + FileProblem.reason(e));
         } finally {
-            Files.deleteIfExists(part);
+            if (part != null) {
+                Files.deleteIfExists(part);
+            }
+        }
+    }
+
+    private void print() {
+        try {
+            System.err.println("standard output: " + download(System.out));
+        } catch (IOException e) {
+            throw new ProblemException(
+                    "backup-failed: the output is incomplete: " + FileProblem.reason(e));
+        }
+    }
+
+    /** Verifies the backup while it is copied, and returns its description. */
+    private String download(OutputStream out) throws IOException {
+        try (Copying in = new Copying(client.client().download("/v1/node/backup"), out)) {
+            BackupFile.Manifest manifest = BackupFile.check(in);
+            in.requireEnd();
+            return manifest.node()
+                    + " at "
+                    + Instant.ofEpochMilli(manifest.takenAtMillis())
+                    + ", "
+                    + in.count
+                    + " bytes";
+        }
+    }
+
+    /** Writes everything that is read from it to another stream. */
+    private static final class Copying extends InputStream {
+
+        /** The last record of a ZIP file, which readers of files need and stream readers skip. */
+        private static final int END_BYTES = 22;
+
+        private static final int END_SIGNATURE = 0x504b0506;
+
+        private final InputStream in;
+        private final OutputStream out;
+        private final byte[] last = new byte[END_BYTES];
+        private long count;
+
+        Copying(InputStream in, OutputStream out) {
+            this.in = in;
+            this.out = out;
+        }
+
+        @Override
+        public int read() throws IOException {
+            byte[] one = new byte[1];
+            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+        }
+
+        @Override
+        public int read(byte[] bytes, int from, int length) throws IOException {
+            int read;
+            try {
+                read = in.read(bytes, from, length);
+            } catch (IOException e) {
+                throw new IOException(
+                        e.getMessage()
+                                + "; a node aborts a backup if it stops, needs the disk space, or"
+                                + " its client reads too slowly",
+                        e);
+            }
+            if (read > 0) {
+                out.write(bytes, from, read);
+                Console.check();
+                count += read;
+                int kept = Math.max(0, END_BYTES - read);
+                System.arraycopy(last, END_BYTES - kept, last, 0, kept);
+                System.arraycopy(
+                        bytes, from + read - (END_BYTES - kept), last, kept, END_BYTES - kept);
+            }
+            return read;
+        }
+
+        void requireEnd() throws IOException {
+            if (ByteBuffer.wrap(last).getInt() != END_SIGNATURE) {
+                throw new IOException("the response is not a complete backup: it is truncated");
+            }
+        }
+
+        @Override
+        public void close() throws IOException {
+            in.close();
         }
     }
 }

@@ -28,6 +28,7 @@ import picocli.CommandLine.Spec;
 final class ClientOptions {
 
     private static final String DEFAULT_URL = "http://127.0.0.1:8101";
+    private static final int MAX_PORT = 65_535;
 
     @Spec(Spec.Target.MIXEE)
     @SuppressWarnings("NullAway.Init") // picocli sets it
@@ -66,27 +67,41 @@ final class ClientOptions {
             description = "the private key of the client certificate, in PEM")
     private @Nullable Path certKey;
 
+    /** Read only once, since the files may be pipes. */
+    private @Nullable Credentials credentials;
+
+    private record Credentials(@Nullable String token, @Nullable SSLContext tls) {}
+
     ApiClient client() {
         return new ApiClient(builder().build());
     }
 
     Coterie.Builder builder() {
         Coterie.Builder builder = ApiClient.builder(urls());
-        String token = System.getenv("COTERIE_TOKEN");
-        String named = System.getenv("COTERIE_CA");
-        Path authorities = ca != null || named == null ? ca : Path.of(named);
         try {
-            if (tokenFile != null) {
-                builder.token(read(tokenFile, Secrets::read).lines().getFirst());
-            } else if (token != null && !token.isBlank()) {
+            if (credentials == null) {
+                credentials = readCredentials();
+            }
+            String token = credentials.token();
+            if (token != null && !token.isBlank()) {
                 builder.token(token);
             }
-            return authorities == null && cert == null && certKey == null
-                    ? builder
-                    : builder.tls(tls(authorities));
+            SSLContext tls = credentials.tls();
+            return tls == null ? builder : builder.tls(tls);
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new ParameterException(command.commandLine(), e.getMessage(), e);
         }
+    }
+
+    private Credentials readCredentials() throws GeneralSecurityException {
+        StandardStream.requireOneReader(command.commandLine());
+        String named = System.getenv("COTERIE_CA");
+        Path authorities = ca != null || named == null ? ca : Path.of(named);
+        return new Credentials(
+                tokenFile == null
+                        ? System.getenv("COTERIE_TOKEN")
+                        : read(tokenFile, Secrets::read).lines().getFirst(),
+                authorities == null && cert == null && certKey == null ? null : tls(authorities));
     }
 
     private SSLContext tls(@Nullable Path authorities) throws GeneralSecurityException {
@@ -108,7 +123,7 @@ final class ClientOptions {
 
     private <T> T read(Path file, Codec.Conversion<Path, T> reader) {
         try {
-            return reader.apply(file);
+            return reader.apply(StandardStream.readable(file));
         } catch (IOException e) {
             throw new ParameterException(
                     command.commandLine(), "cannot use " + file + ": " + FileProblem.reason(e), e);
@@ -136,6 +151,7 @@ final class ClientOptions {
             // The URI itself knows no host with a _ in it, as docker compose makes them.
             return ("http".equals(uri.getScheme()) || "https".equals(uri.getScheme()))
                     && !uri.toURL().getHost().isEmpty()
+                    && uri.toURL().getPort() <= MAX_PORT
                     && uri.getQuery() == null
                     && uri.getFragment() == null;
         } catch (URISyntaxException | MalformedURLException e) {
@@ -209,6 +225,21 @@ final class ClientOptions {
             if (value != null) {
                 headers.put(name, value);
             }
+        }
+    }
+
+    /** The timeout of the commands that have no other {@link Consistency} option. */
+    static final class Timeout {
+
+        @Option(
+                names = "--timeout-ms",
+                paramLabel = "MS",
+                description =
+                        "the timeout of each request in milliseconds: 1 to 60000 (default: 5000)")
+        private @Nullable String millis;
+
+        Map<String, String> headers() {
+            return millis == null ? Map.of() : Map.of(ApiClient.TIMEOUT_HEADER, millis);
         }
     }
 

@@ -10,13 +10,9 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.SortedSet;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -38,13 +34,16 @@ record ClusterExport(
 
     private static final String INDEX = "export.json";
     private static final ObjectReader READER = new JsonMapper().readerFor(ClusterExport.class);
-    private static final int MOST_LOOKS = 10;
-    private static final long PAUSE_MILLIS = 200;
 
     /** The keys of one bucket and kind. */
     record Part(String bucket, boolean strong) {
         KeySpace space() {
             return strong ? KeySpace.STRONG : KeySpace.ORDINARY;
+        }
+
+        /** Numbered, since some file systems take Carts for carts. */
+        Path file(Path folder, int index) {
+            return folder.resolve((index + 1) + "-" + KeyParameters.encoded(bucket) + ".jsonl");
         }
     }
 
@@ -78,34 +77,31 @@ record ClusterExport(
                 && parts.stream().allMatch(part -> part != null && part.bucket() != null);
     }
 
-    /** Asks every member, since each knows only the buckets of its own keys. */
-    static ClusterExport of(ApiClient any) throws InterruptedException {
-        SortedSet<Part> parts =
-                new TreeSet<>(Comparator.comparing(Part::bucket).thenComparing(Part::strong));
-        Map<String, JsonNode> properties = new TreeMap<>();
-        for (String address : any.members().values()) {
-            requireSameCluster(any, address);
-            JsonNode held = any.at(address).document("/v1/node/buckets");
-            held.path("ordinary").forEach(name -> parts.add(new Part(name.asText(), false)));
-            held.path("strong").forEach(name -> parts.add(new Part(name.asText(), true)));
-            held.path("configured")
-                    .forEach(name -> properties.computeIfAbsent(name.asText(), any::properties));
-        }
-        return new ClusterExport(any.cluster(), properties, List.copyOf(parts), List.of(), null, 0);
+    static ClusterExport begin(String cluster, Map<String, JsonNode> properties, List<Part> parts) {
+        return new ClusterExport(cluster, properties, parts, List.of(), null, 0);
     }
 
-    /** Members learn a cluster's own id one after the other, so ids may differ for a moment. */
-    private static void requireSameCluster(ApiClient any, String address)
-            throws InterruptedException {
-        for (int look = 1; !any.at(address).cluster().equals(any.cluster()); look++) {
-            if (look == MOST_LOOKS) {
-                throw new ProblemException(
-                        "not-exported: from this machine, "
-                                + address
-                                + " belongs to another cluster");
+    /**
+     * This export with the buckets and properties that the cluster has now, and without the
+     * progress that its files no longer show.
+     */
+    ClusterExport resumed(ClusterExport now, Path folder) throws IOException {
+        List<Part> all = Stream.concat(parts.stream(), now.parts.stream()).distinct().toList();
+        int intact = intactParts(folder);
+        return intact == done()
+                ? new ClusterExport(cluster, now.properties, all, lengths, after, bytes)
+                : new ClusterExport(
+                        cluster, now.properties, all, lengths.subList(0, intact), null, 0);
+    }
+
+    private int intactParts(Path folder) throws IOException {
+        for (int part = 0; part < done(); part++) {
+            Path file = file(folder, part);
+            if (!Files.exists(file) || Files.size(file) != lengths.get(part)) {
+                return part;
             }
-            Thread.sleep(PAUSE_MILLIS);
         }
+        return done();
     }
 
     /** Writes the index with that progress. */
@@ -121,10 +117,12 @@ record ClusterExport(
         return next;
     }
 
-    /** Numbered, since some file systems take Carts for carts. */
     Path file(Path folder, int part) {
-        return folder.resolve(
-                (part + 1) + "-" + KeyParameters.encoded(parts.get(part).bucket()) + ".jsonl");
+        return parts.get(part).file(folder, part);
+    }
+
+    boolean isFinished() {
+        return done() == parts.size();
     }
 
     int done() {

@@ -1,28 +1,59 @@
 package coterie.cli;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import coterie.server.BackupFile;
+import coterie.server.BackupReader;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 @Command(
         name = "export-all",
         description = {
             "Exports all buckets and their properties to a directory.",
             "It includes strong keys. After an interruption, run it again to resume."
+                    + " Whatever is left out is counted and listed in DIR/omitted.txt."
         },
         footer = "coterie export-all dump",
         mixinStandardHelpOptions = true)
 final class ExportAllCommand implements Subcommand {
 
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec command;
+
     @Mixin private final ClientOptions client = new ClientOptions();
+
+    @Mixin private final ClientOptions.Timeout timeout = new ClientOptions.Timeout();
+
+    @Option(
+            names = "--from-backups",
+            paramLabel = "FILE",
+            arity = "1..*",
+            description =
+                    "read the backups of all nodes instead of a cluster; - reads one of them from"
+                            + " standard input")
+    private List<Path> backups = new ArrayList<>();
+
+    @Option(
+            names = "--allow-missing",
+            description = "continue without the members that are down or have no backup")
+    private boolean allowsMissing;
 
     @Parameters(
             paramLabel = "DIR",
@@ -31,53 +62,159 @@ final class ExportAllCommand implements Subcommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        ApiClient api = client.client();
-        String cluster = api.cluster();
-        ClusterExport export = ClusterExport.in(Files.createDirectories(folder));
-        if (export == null) {
-            export = ClusterExport.of(api);
-            export.save(folder, 0, null, 0);
-        } else if (export.done() == export.parts().size() || !export.cluster().equals(cluster)) {
-            throw new ProblemException(
-                    "not-exported: "
-                            + folder
-                            + " contains a finished export or an export of another cluster; choose another directory");
+        StandardStream.requireDirectory(command.commandLine(), folder);
+        StandardStream.requireOneReader(command.commandLine());
+        Omissions omissions = new Omissions(folder);
+        int tokens = backups.isEmpty() ? fromCluster(omissions) : fromBackups(omissions);
+        if (tokens > 0) {
+            System.err.println(
+                    "coterie: warning: access tokens, which are never exported: " + tokens);
         }
-        for (int part = export.done(); part < export.parts().size(); part++) {
-            export(api, export, part);
-            export = export.save(folder, part + 1, null, 0);
+        if (omissions.report()) {
+            throw new ProblemException(
+                    "incomplete: "
+                            + folder
+                            + " lacks the data named above; 'import-all' can import the rest");
         }
         System.err.println("exported all to " + folder);
         return 0;
     }
 
-    private void export(ApiClient api, ClusterExport export, int number) throws IOException {
+    /** The unfinished export of this source in the directory, or null if there is none. */
+    private @Nullable ClusterExport unfinished(String source) throws IOException {
+        ClusterExport export = ClusterExport.in(Files.createDirectories(folder));
+        if (export != null && (export.isFinished() || !export.cluster().equals(source))) {
+            throw new ProblemException(
+                    "not-exported: "
+                            + folder
+                            + " contains a finished export or an export of another cluster; choose another directory");
+        }
+        return export;
+    }
+
+    /** Returns the number of access tokens. */
+    private int fromBackups(Omissions omissions) throws IOException {
+        var _ = unfinished(BackupExport.SOURCE);
+        Path copy = folder.resolve("standard-input.zip");
+        try {
+            List<BackupFile> files = new ArrayList<>();
+            for (Path file : StandardStream.spooled(backups, copy)) {
+                files.add(BackupFile.open(file));
+            }
+            BackupReader reader = new BackupReader(files);
+            if (!reader.missing().isEmpty() && !allowsMissing) {
+                throw new ProblemException(
+                        "not-exported: there is no backup of "
+                                + reader.missing()
+                                + "; add the files, or use --allow-missing");
+            }
+            System.err.println(new BackupExport(folder, omissions).write(reader) + " keys");
+            return reader.agreed().credentials().size();
+        } finally {
+            if (backups.contains(StandardStream.NAME)) {
+                Files.deleteIfExists(copy);
+            }
+        }
+    }
+
+    /** Returns the number of access tokens. */
+    private int fromCluster(Omissions omissions) throws IOException, InterruptedException {
+        ApiClient api = client.client();
+        ClusterExport begun = unfinished(api.cluster());
+        // This also requires the admin role, without which /v1/buckets would hide buckets.
+        int tokens = api.document("/v1/tokens").path("tokens").size();
+        ClusterBuckets buckets = new ClusterBuckets(api, allowsMissing);
+        reportHints(api);
+        if (begun == null) {
+            omissions.clear();
+        }
+        ClusterExport export =
+                begun == null ? buckets.export() : begun.resumed(buckets.export(), folder);
+        buckets.missing().forEach(id -> omissions.add(Omissions.Kind.MISSING_MEMBER, id));
+        omissions.save();
+        export.save(folder, export.done(), export.after(), export.bytes());
+        for (int part = export.done(); part < export.parts().size(); part++) {
+            export(api, export, part, buckets.missing().size(), omissions);
+            omissions.save();
+            export = export.save(folder, part + 1, null, 0);
+        }
+        return tokens;
+    }
+
+    private static void reportHints(ApiClient api) {
+        ApiClient.Answer safety = api.get("/v1/cluster/safety");
+        long hints = 0;
+        if (safety.status() == 200) {
+            for (JsonNode node : KeyPages.parse(safety.body()).path("nodes")) {
+                for (JsonNode target : node.path("hints")) {
+                    hints += target.path("hints").asLong();
+                }
+            }
+        }
+        if (hints > 0) {
+            System.err.println(
+                    "coterie: warning: pending hints, whose writes are missing unless a primary has them: "
+                            + hints);
+        }
+    }
+
+    /**
+     * How many replicas must respond: all primaries, since a single one may have acknowledged a
+     * write, less the members that are down. Null if that leaves none.
+     */
+    private @Nullable String replies(ApiClient api, ClusterExport.Part part, int missing) {
+        if (missing == 0 || part.strong()) {
+            return "all";
+        }
+        Map<String, String> headers = new HashMap<>(timeout.headers());
+        headers.put("Coterie-R", "all");
+        ApiClient.Answer probe =
+                api.request("GET", part.space().path(part.bucket()) + "?limit=1", headers, null);
+        int replicas =
+                probe.status() == 503 ? KeyPages.parse(probe.body()).path("required").asInt() : 0;
+        if (replicas == 0) {
+            probe.successful();
+            return "all";
+        }
+        return replicas > missing ? Integer.toString(replicas - missing) : null;
+    }
+
+    private void export(
+            ApiClient api, ClusterExport export, int number, int missing, Omissions omissions)
+            throws IOException {
         ClusterExport.Part part = export.parts().get(number);
         try (FileOutputStream out =
                 new FileOutputStream(export.file(folder, number).toFile(), true)) {
             FileChannel file = out.getChannel();
             boolean resumes = file.size() >= export.bytes();
             file.truncate(resumes ? export.bytes() : 0);
+            String replies = replies(api, part, missing);
+            if (replies == null) {
+                omissions.add(Omissions.Kind.INCOMPLETE_BUCKET, part.bucket());
+                return;
+            }
             Consumer<List<String>> paged =
                     keys ->
                             unchecked(() -> {
                                 file.force(true);
+                                omissions.save();
                                 if (!keys.isEmpty()) {
                                     export.save(folder, number, keys.getLast(), file.size());
                                 }
                                 System.err.println(
                                         export.title(number) + ": " + file.size() + " bytes");
                             });
-            // All primaries, since a request may have been acknowledged by a single one.
             ExportCommand.export(
                     part.strong() ? api : api.with("Coterie-Quorum", "strict"),
                     part.space(),
                     new KeyPages(part.bucket()),
-                    "all",
+                    replies,
+                    timeout.headers(),
                     new ExportCommand.Output(
                             bytes -> unchecked(() -> out.write(bytes)),
                             resumes ? export.after() : null,
-                            paged));
+                            paged,
+                            key -> omissions.add(Omissions.Kind.DELETED_KEY, key)));
         }
     }
 

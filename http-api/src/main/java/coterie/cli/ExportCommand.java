@@ -2,6 +2,7 @@ package coterie.cli;
 
 import coterie.http.PercentText;
 import coterie.http.ProblemCode;
+import coterie.ring.Key;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -11,6 +12,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -34,21 +36,78 @@ final class ExportCommand implements Subcommand {
 
     @Mixin private final ClientOptions.Replies replies = new ClientOptions.Replies();
 
+    @Mixin private final ClientOptions.Timeout timeout = new ClientOptions.Timeout();
+
     @Mixin private final StrongOptions strong = new StrongOptions();
 
     @Mixin private final KeyPages pages = new KeyPages();
 
     @Override
     public Integer call() {
+        ApiClient api = client.client();
+        KeySpace space = strong.space();
+        AtomicLong listed = new AtomicLong();
+        AtomicLong deleted = new AtomicLong();
         try (Console console = new Console()) {
             export(
-                    client.client(),
-                    strong.space(),
+                    api,
+                    space,
                     pages,
                     replies.r(),
-                    new Output(console::write, null, _ -> {}));
+                    timeout.headers(),
+                    new Output(
+                            console::write,
+                            null,
+                            keys -> listed.addAndGet(keys.size()),
+                            _ -> deleted.incrementAndGet()));
+        }
+        if (deleted.get() > 0) {
+            System.err.println(
+                    "coterie: warning: listed keys that had no value when they were read: "
+                            + deleted);
+        }
+        boolean isEmpty = listed.get() == deleted.get();
+        if (space == KeySpace.ORDINARY || isEmpty) {
+            reportOtherKeys(api, space, isEmpty);
         }
         return 0;
+    }
+
+    /** A bucket's ordinary and strong keys are separate, and one export has only one kind. */
+    private void reportOtherKeys(ApiClient api, KeySpace exported, boolean isEmpty) {
+        boolean isStrong = exported == KeySpace.ORDINARY;
+        String kind = isStrong ? "strong" : "ordinary";
+        AtomicLong count = new AtomicLong();
+        try {
+            // The first request for strong keys would switch them on for the whole cluster.
+            if (!isStrong || api.document("/v1/node").at("/strong/inUse").asBoolean()) {
+                pages.forEach(
+                        api,
+                        isStrong ? KeySpace.STRONG : KeySpace.ORDINARY,
+                        timeout.headers(),
+                        keys -> count.addAndGet(keys.size()));
+            }
+        } catch (ProblemException | UnreachableException e) {
+            System.err.println(
+                    "coterie: warning: "
+                            + kind
+                            + " keys are not exported, and could not be counted: "
+                            + e.getMessage());
+            return;
+        }
+        String advice = "; export them " + (isStrong ? "with" : "without") + " --strong";
+        if (count.get() > 0 && isEmpty && isStrong) {
+            throw new ProblemException(
+                    "not-exported: the bucket has only strong keys: " + count + advice);
+        }
+        if (count.get() > 0) {
+            System.err.println(
+                    "coterie: warning: "
+                            + kind
+                            + " keys that were not exported: "
+                            + count
+                            + advice);
+        }
     }
 
     /**
@@ -56,15 +115,24 @@ final class ExportCommand implements Subcommand {
      *
      * @param after the key behind which they begin, or null
      * @param paged hears the keys of each page once its lines are written
+     * @param deleted receives each listed key that has no value
      */
-    record Output(Consumer<byte[]> bytes, @Nullable String after, Consumer<List<String>> paged) {}
+    record Output(
+            Consumer<byte[]> bytes,
+            @Nullable String after,
+            Consumer<List<String>> paged,
+            Consumer<Key> deleted) {}
 
     static void export(
-            ApiClient api, KeySpace space, KeyPages pages, @Nullable String r, Output out) {
-        Map<String, String> lists = new LinkedHashMap<>();
-        Map<String, String> reads = new LinkedHashMap<>();
+            ApiClient api,
+            KeySpace space,
+            KeyPages pages,
+            @Nullable String r,
+            Map<String, String> headers,
+            Output out) {
+        Map<String, String> lists = new LinkedHashMap<>(headers);
+        Map<String, String> reads = new LinkedHashMap<>(headers);
         if (space == KeySpace.ORDINARY) {
-
             reads.put("Accept", ApiClient.OBJECT_DOCUMENT);
             ClientOptions.Consistency.put(reads, "Coterie-R", r);
             // Keys are listed as completely as values are read.
@@ -108,8 +176,9 @@ final class ExportCommand implements Subcommand {
         }
 
         private Supplier<ApiClient.Answer> begin(String key) {
-            String path = space.path(bucket, PercentText.decode(key));
-            return api.begin("GET", path, headers, null);
+            byte[] bytes = PercentText.decode(key);
+            api.requireIntactPath(bucket, bytes);
+            return api.begin("GET", space.path(bucket, bytes), headers, null);
         }
 
         private ApiClient.Answer answer(String key, Future<Supplier<ApiClient.Answer>> begun) {
@@ -123,15 +192,23 @@ final class ExportCommand implements Subcommand {
         }
 
         /** A key that has been deleted meanwhile has no line. */
-        private void print(String key, ApiClient.Answer answer) {
-            if (answer.successfulOrAbsent().status() != 404) {
-                out.bytes()
-                        .accept(
-                                space == KeySpace.STRONG
-                                        ? StrongLine.of(bucket, PercentText.decode(key), answer)
-                                        : ObjectLine.of(answer.body()));
-                out.bytes().accept(new byte[] {'\n'});
+        private void print(String listed, ApiClient.Answer answer) {
+            Key key = Key.of(bucket, PercentText.decode(listed));
+            if (answer.isAbsenceOf(key)) {
+                out.deleted().accept(key);
+                return;
             }
+            if (answer.successfulOrAbsent().status() == 404
+                    || (space == KeySpace.ORDINARY
+                            && !ObjectLine.keyOf(answer.body()).equals(listed))) {
+                throw ApiClient.changedPath(key);
+            }
+            out.bytes()
+                    .accept(
+                            space == KeySpace.STRONG
+                                    ? StrongLine.of(bucket, key.bytes(), answer)
+                                    : ObjectLine.of(answer.body()));
+            out.bytes().accept(new byte[] {'\n'});
         }
     }
 

@@ -33,6 +33,9 @@ final class FileText {
      */
     private static final int PART_OF_MEMORY = 10;
 
+    /** More than the export of the largest key, and within the limit of an array. */
+    private static final int MAX_RECORD_BYTES = 1_000 << 20;
+
     /** How long a byte order mark is in UTF-8. */
     static final int MARK_BYTES = 3;
 
@@ -71,7 +74,7 @@ final class FileText {
      * @throws CharConversionException where the file is something else than text
      */
     FileText(InputStream file) throws IOException {
-        this(file, Runtime.getRuntime().maxMemory() / PART_OF_MEMORY);
+        this(file, Math.min(Runtime.getRuntime().maxMemory() / PART_OF_MEMORY, MAX_RECORD_BYTES));
     }
 
     /**
@@ -247,7 +250,8 @@ final class FileText {
                             + place.line()
                             + " begins a record of more than "
                             + mostBytes
-                            + " bytes, which does not fit in memory; allow more with COTERIE_JAVA_OPTS=-Xmx1g");
+                            + " bytes, which does not fit in memory; allow more with a heap"
+                            + " ten times its size, such as COTERIE_JAVA_OPTS=-Xmx10g");
         }
         while (true) {
             chars.clear();

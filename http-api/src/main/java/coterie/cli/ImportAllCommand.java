@@ -2,16 +2,18 @@ package coterie.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import coterie.storage.lmdb.DurableFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 @Command(
         name = "import-all",
@@ -24,15 +26,22 @@ import picocli.CommandLine.Parameters;
         mixinStandardHelpOptions = true)
 final class ImportAllCommand implements Subcommand {
 
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec command;
+
     @Mixin private final ClientOptions client = new ClientOptions();
+
+    @Mixin private final ClientOptions.Timeout timeout = new ClientOptions.Timeout();
 
     @Parameters(paramLabel = "DIR", description = "the directory that 'export-all' wrote")
     private Path folder = Path.of("");
 
     @Override
     public Integer call() throws IOException {
+        StandardStream.requireDirectory(command.commandLine(), folder);
         ClusterExport export = ClusterExport.in(folder);
-        if (export == null || export.done() < export.parts().size()) {
+        if (export == null || !export.isFinished()) {
             throw new ProblemException(
                     "not-imported: "
                             + folder
@@ -40,17 +49,7 @@ final class ImportAllCommand implements Subcommand {
                             + " finish it");
         }
         ApiClient api = client.client();
-        export.properties()
-                .forEach((bucket, properties) -> {
-                    if (!properties.equals(api.properties(bucket))) {
-                        api.request(
-                                        "PUT",
-                                        "/v1/buckets/" + KeyParameters.encoded(bucket),
-                                        Map.of(),
-                                        properties.toString().getBytes(UTF_8))
-                                .successful();
-                    }
-                });
+        export.properties().forEach((bucket, properties) -> set(api, bucket, properties));
         String name = "imported-into-" + KeyParameters.encoded(api.cluster());
         DurableFile progress = new DurableFile(folder, name);
         int done =
@@ -82,14 +81,26 @@ final class ImportAllCommand implements Subcommand {
                                                 api,
                                                 part.space(),
                                                 part.bucket(),
-                                                Map.of(),
-                                                Map.of()));
+                                                timeout.headers(),
+                                                timeout.headers()));
             }
         }
         if (Files.isWritable(folder)) {
             Files.deleteIfExists(folder.resolve(name));
         }
+        var _ = new Omissions(folder).report();
         System.err.println("imported all of " + folder);
         return 0;
+    }
+
+    private void set(ApiClient api, String bucket, JsonNode properties) {
+        if (!properties.equals(api.properties(bucket))) {
+            api.request(
+                            "PUT",
+                            "/v1/buckets/" + KeyParameters.encoded(bucket),
+                            timeout.headers(),
+                            properties.toString().getBytes(UTF_8))
+                    .successful();
+        }
     }
 }

@@ -102,6 +102,7 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
      */
     boolean store(Target target, Map<String, String> written) {
         String path = target.space().path(target.bucket(), key);
+        target.client().requireIntactPath(target.bucket(), key);
         if (target.space() == KeySpace.STRONG) {
             return storeStrong(target, path);
         }
@@ -176,8 +177,7 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
         try {
             document = ObjectLine.read(held.body(), true);
         } catch (IOException e) {
-            throw new ProblemException(
-                    "bad-answer: cannot parse the node's object document: " + e.getMessage());
+            throw ProblemException.badResponse("the response is not an object document", e);
         }
         if (document == null || document.siblings().size() != wanted.size()) {
             return false;

@@ -4,6 +4,8 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.io.JsonEOFException;
 import java.io.IOException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,6 +13,8 @@ import org.jspecify.annotations.Nullable;
  * lines between them, or in arrays.
  */
 final class JsonRecords implements Records {
+
+    private static final Pattern QUOTED = Pattern.compile("'.+?'");
 
     private final FileText text;
     private FileText.@Nullable Place array;
@@ -92,13 +96,21 @@ final class JsonRecords implements Records {
             return (int) parser.currentLocation().getByteOffset();
         } catch (JsonProcessingException e) {
             int offset = e.getLocation() == null ? 0 : (int) e.getLocation().getByteOffset();
-            // What follows a colon there is advice to programmers.
             String why =
                     e instanceof JsonEOFException
                             ? "the file ends inside the object"
-                            : e.getOriginalMessage().replaceFirst(": enable .*", "");
+                            : reason(e.getOriginalMessage());
             throw notJson(begin, why, text.place(offset));
         }
+    }
+
+    /** Jackson's messages are for programmers; only the offending text is kept. */
+    private static String reason(String message) {
+        if (message.contains("CTRL-CHAR")) {
+            return "a line break or control character is not escaped";
+        }
+        Matcher offender = QUOTED.matcher(message);
+        return offender.find() ? "unexpected " + offender.group() : "invalid syntax";
     }
 
     /**

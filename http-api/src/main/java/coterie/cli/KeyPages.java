@@ -3,7 +3,6 @@ package coterie.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -74,6 +73,9 @@ final class KeyPages {
                             client.request("GET", target.toString(), headers, null)
                                     .successful()
                                     .body());
+            if (!document.path("keys").isArray()) {
+                throw ProblemException.badResponse("the response is not a list of keys", null);
+            }
             List<String> keys = new ArrayList<>();
             document.path("keys").forEach(key -> keys.add(key.asText()));
             page.accept(keys);
@@ -85,7 +87,7 @@ final class KeyPages {
         try {
             return MAPPER.readTree(json);
         } catch (IOException e) {
-            throw new UncheckedIOException("the response is not JSON", e);
+            throw ProblemException.badResponse("the response is not JSON", e);
         }
     }
 }

@@ -2,7 +2,6 @@ package coterie.cli;
 
 import coterie.http.PercentText;
 import java.nio.charset.StandardCharsets;
-import java.util.Map;
 import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -22,6 +21,8 @@ final class KeysCommand implements Subcommand {
 
     @Mixin private final ClientOptions client = new ClientOptions();
 
+    @Mixin private final ClientOptions.Timeout timeout = new ClientOptions.Timeout();
+
     @Mixin private final StrongOptions strong = new StrongOptions();
 
     @Mixin private final KeyPages pages = new KeyPages();
@@ -32,7 +33,7 @@ final class KeysCommand implements Subcommand {
             pages.forEach(
                     client.client(),
                     strong.space(),
-                    Map.of(),
+                    timeout.headers(),
                     keys -> keys.forEach(key -> console.line(onOneLine(key))));
         }
         return 0;

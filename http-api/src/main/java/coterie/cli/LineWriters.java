@@ -27,13 +27,17 @@ final class LineWriters implements AutoCloseable {
      */
     private static final int PART_OF_MEMORY = 8;
 
+    /** With more in flight, a large heap would overload the nodes. */
+    private static final int MOST_BYTES = 32 << 20;
+
     /**
      * The keys whose last context a writer remembers. By the time that so many others have been
      * written, a write has come to all replicas that can be reached.
      */
     private static final int MOST_CONTEXTS = 256;
 
-    private final long lineBytes = Runtime.getRuntime().maxMemory() / PART_OF_MEMORY / MOST_LINES;
+    private final long lineBytes =
+            Math.min(Runtime.getRuntime().maxMemory() / PART_OF_MEMORY, MOST_BYTES) / MOST_LINES;
     private final Semaphore room = new Semaphore(MOST_LINES);
     private final List<Writer> writers =
             Stream.generate(() -> new Writer(Executors.newSingleThreadExecutor(), contexts()))

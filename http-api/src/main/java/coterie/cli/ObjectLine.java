@@ -2,13 +2,13 @@ package coterie.cli;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import coterie.http.EmbeddedValue;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -65,6 +65,23 @@ final class ObjectLine {
      */
     record Document(@Nullable String key, @Nullable String context, List<Restored> siblings) {}
 
+    /** The key that a node's object document is about, in the form for documents. */
+    static String keyOf(byte[] document) {
+        try (JsonParser parser = FACTORY.createParser(document)) {
+            parser.nextToken();
+            while (parser.nextToken() == JsonToken.FIELD_NAME) {
+                parser.nextToken();
+                if (parser.currentName().equals("key")) {
+                    return parser.getText();
+                }
+                parser.skipChildren();
+            }
+            throw ProblemException.badResponse("the response is not an object document", null);
+        } catch (IOException e) {
+            throw ProblemException.badResponse("the response is not an object document", e);
+        }
+    }
+
     /** The API's document on one line. */
     static byte[] of(byte[] document) {
         ByteArrayOutputStream line = new ByteArrayOutputStream(document.length);
@@ -90,7 +107,7 @@ final class ObjectLine {
                 }
             }
         } catch (IOException e) {
-            throw new UncheckedIOException("the response is not an object document", e);
+            throw ProblemException.badResponse("the response is not an object document", e);
         }
         if (copied == 0) {
             return document;
@@ -180,7 +197,7 @@ final class ObjectLine {
                 case "writtenAt" -> writtenAt = parser.getText();
                 case "deleted" -> deleted = value == JsonToken.VALUE_TRUE;
                 case "text" -> text = parser.getText();
-                case "base64" -> bytes = parser.getBinaryValue();
+                case "base64" -> bytes = base64(parser);
                 case "json" -> bytes = EmbeddedValue.json(parser, document, exact);
                 default -> parser.skipChildren();
             }
@@ -192,6 +209,14 @@ final class ObjectLine {
             throw new IOException("a sibling has none of json, text, base64 and deleted");
         }
         return new Restored(contentType, deleted ? null : bytes, writtenAt);
+    }
+
+    private static byte[] base64(JsonParser parser) throws IOException {
+        try {
+            return parser.getBinaryValue();
+        } catch (JsonProcessingException e) {
+            throw new IOException("has a field base64 that is not valid Base64", e);
+        }
     }
 
     /**

@@ -1,9 +1,9 @@
 package coterie.cli;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /** The cluster answered with a problem. The message is {@code CODE: detail}. */
 final class ProblemException extends RuntimeException {
@@ -11,6 +11,7 @@ final class ProblemException extends RuntimeException {
     private static final long serialVersionUID = 1L;
     private static final String PREFIX = "urn:coterie:problem:";
     private static final int OVERLOADED = 429;
+    private static final int BAD_GATEWAY = 502;
 
     private final int status;
 
@@ -39,25 +40,35 @@ final class ProblemException extends RuntimeException {
         return status < 500 && status != OVERLOADED;
     }
 
+    /** A successful response that no node can have sent. */
+    static ProblemException badResponse(String what, @Nullable Exception cause) {
+        ProblemException problem =
+                new ProblemException(
+                        "bad-answer: " + what + "; check that the URL leads to a Coterie node",
+                        BAD_GATEWAY);
+        problem.initCause(cause);
+        return problem;
+    }
+
     static ProblemException of(ApiClient.Answer answer) {
+        int status = answer.status();
+        if (status > 300 && status < 400) {
+            return new ProblemException(
+                    "http-" + status + ": a proxy redirected the request; use its final URL",
+                    BAD_GATEWAY);
+        }
         try {
             JsonNode document = JsonMapper.builder().build().readTree(answer.body());
             String type = document.path("type").asText();
             if (type.startsWith(PREFIX)) {
                 return new ProblemException(
                         type.substring(PREFIX.length()) + ": " + document.path("detail").asText(),
-                        answer.status());
+                        status);
             }
-        } catch (JsonProcessingException e) {
-            return new ProblemException(
-                    "http-" + answer.status() + ": the response is not a problem document",
-                    answer.status());
-        } catch (IOException e) {
-            return new ProblemException(
-                    "http-" + answer.status() + ": " + e.getMessage(), answer.status());
+        } catch (IOException _) {
+            // It is reported below, like JSON of another kind.
         }
         return new ProblemException(
-                "http-" + answer.status() + ": the response is not a Coterie problem document",
-                answer.status());
+                "http-" + status + ": the response is not a Coterie problem document", status);
     }
 }

@@ -80,7 +80,7 @@ final class PutCommand implements Subcommand {
 
     private byte[] bytes() {
         try {
-            if (value.equals("-")) {
+            if (value.equals("-") || value.equals("@-")) {
                 return System.in.readAllBytes();
             }
             return value.startsWith("@")

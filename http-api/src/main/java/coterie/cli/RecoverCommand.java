@@ -6,6 +6,8 @@ import coterie.server.ClusterRecovery;
 import coterie.server.RecoveryPlan;
 import coterie.server.StartException;
 import coterie.server.Survivor;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -58,13 +60,15 @@ final class RecoverCommand implements Subcommand {
     @Option(
             names = "--with",
             paramLabel = "FILE",
-            description = "a file that --export wrote on another machine; may be repeated")
+            description =
+                    "a file that --export wrote on another machine, or - for standard input; may be repeated")
     private final List<Path> files = new ArrayList<>();
 
     @Option(
             names = "--export",
             paramLabel = "FILE",
-            description = "write this node's cluster metadata to a file without changing anything")
+            description =
+                    "write this node's cluster metadata to a file, or - for standard output, without changing anything")
     private @Nullable Path export;
 
     @Option(
@@ -74,12 +78,36 @@ final class RecoverCommand implements Subcommand {
     private @Nullable String confirm;
 
     @Override
-    public Integer call() throws StartException {
+    public Integer call() throws StartException, IOException {
         if (export != null && (confirm != null || !files.isEmpty() || folders.size() != 1)) {
             throw wrong("--export requires exactly one --data and no other option");
         }
-        try (ClusterRecovery recovery = ClusterRecovery.open(folders, files, new SecureRandom());
+        StandardStream.requireOneReader(command.commandLine());
+        if (!files.contains(StandardStream.NAME) && !StandardStream.NAME.equals(export)) {
+            return recover(files, null);
+        }
+        Path scratch = Files.createTempDirectory("coterie-recover");
+        Path copy = scratch.resolve("standard-input");
+        try {
+            return recover(StandardStream.spooled(files, copy), export == null ? null : copy);
+        } finally {
+            Files.deleteIfExists(copy);
+            Files.delete(scratch);
+        }
+    }
+
+    /**
+     * @param printed the scratch file for an export to standard output, or null
+     */
+    private int recover(List<Path> with, @Nullable Path printed)
+            throws StartException, IOException {
+        try (ClusterRecovery recovery = ClusterRecovery.open(folders, with, new SecureRandom());
                 Console console = new Console()) {
+            if (printed != null) {
+                recovery.export(printed);
+                console.write(Files.readAllBytes(printed));
+                return 0;
+            }
             if (export != null) {
                 recovery.export(export);
                 console.line(

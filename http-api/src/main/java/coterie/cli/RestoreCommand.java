@@ -8,8 +8,10 @@ import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
 import coterie.server.BackupFile;
 import coterie.server.Restore;
+import coterie.storage.lmdb.RestoreTarget;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,7 +49,7 @@ final class RestoreCommand implements Subcommand {
             arity = "1..*",
             description =
                     "the node's backup; with --whole-cluster, the backups of all nodes, the same"
-                            + " list on each node")
+                            + " list on each node; - reads one of them from standard input")
     private List<Path> files = new ArrayList<>();
 
     @Option(
@@ -73,9 +75,16 @@ final class RestoreCommand implements Subcommand {
                     command.commandLine(),
                     "give one FILE, or --whole-cluster and --id with the files of all nodes");
         }
+        StandardStream.requireOneReader(command.commandLine());
+        StandardStream.requireDirectory(command.commandLine(), data);
+        Path copy = data.resolve(RestoreTarget.INPUT_NAME);
+        boolean readsInput = files.contains(StandardStream.NAME);
         try {
+            if (readsInput) {
+                RestoreTarget.requireEmpty(data);
+            }
             List<BackupFile> backups = new ArrayList<>();
-            for (Path file : files) {
+            for (Path file : StandardStream.spooled(files, copy)) {
                 backups.add(BackupFile.open(file));
             }
             System.out.println(
@@ -84,7 +93,12 @@ final class RestoreCommand implements Subcommand {
         } catch (FileSystemException e) {
             throw e;
         } catch (IOException | IllegalArgumentException e) {
-            throw new ProblemException("not-restored: " + e.getMessage());
+            throw new ProblemException(
+                    ("not-restored: " + e.getMessage()).replace(copy.toString(), "standard input"));
+        } finally {
+            if (readsInput && Files.exists(copy)) {
+                Files.delete(copy);
+            }
         }
     }
 

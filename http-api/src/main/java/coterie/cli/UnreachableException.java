@@ -1,5 +1,7 @@
 package coterie.cli;
 
+import coterie.client.CoterieException;
+
 /** No answer came from the node. */
 final class UnreachableException extends RuntimeException {
 
@@ -7,5 +9,12 @@ final class UnreachableException extends RuntimeException {
 
     UnreachableException(String message, Throwable cause) {
         super(message, cause);
+    }
+
+    UnreachableException(CoterieException cause) {
+        this(
+                cause.detail()
+                        + (cause.mayHaveApplied() ? "; the request may still take effect" : ""),
+                cause);
     }
 }

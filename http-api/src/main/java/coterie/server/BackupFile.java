@@ -1,5 +1,6 @@
 package coterie.server;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import coterie.config.FileProblem;
@@ -9,11 +10,16 @@ import coterie.replication.agreed.AgreedState;
 import coterie.replication.paxos.PaxosLog;
 import coterie.ring.ClusterId;
 import coterie.storage.codec.MalformedException;
+import coterie.storage.core.ShardCopy;
 import coterie.storage.lmdb.FolderImage;
+import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.file.AccessMode;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.TreeMap;
@@ -21,7 +27,9 @@ import java.util.zip.CRC32;
 import java.util.zip.CheckedInputStream;
 import java.util.zip.Deflater;
 import java.util.zip.ZipEntry;
+import java.util.zip.ZipException;
 import java.util.zip.ZipFile;
+import java.util.zip.ZipInputStream;
 import java.util.zip.ZipOutputStream;
 
 /**
@@ -92,6 +100,10 @@ public record BackupFile(Path path, Manifest manifest, Snapshot agreement, Agree
 
     /** Reads all but the rows. */
     public static BackupFile open(Path path) throws IOException {
+        path.getFileSystem().provider().checkAccess(path, AccessMode.READ);
+        if (!Files.isRegularFile(path)) {
+            throw new IOException(path + " is not a regular file; use - to read a pipe");
+        }
         try {
             byte[] json = bytes(path, MANIFEST);
             int format = JSON.readTree(json).path("format").asInt();
@@ -114,21 +126,49 @@ public record BackupFile(Path path, Manifest manifest, Snapshot agreement, Agree
     public void check() throws IOException {
         try {
             for (int shard = 0; shard < manifest.shards(); shard++) {
-                readShard(shard, _ -> {});
+                readShard(shard, ShardCopy::check);
             }
         } catch (IOException e) {
             throw unusable(path, e);
         }
     }
 
-    private static IOException unusable(Path path, Exception e) {
-        return new IOException(
-                path
-                        + " is not a complete backup: "
-                        + (e instanceof IOException failure
-                                ? FileProblem.reason(failure)
-                                : e.getMessage()),
-                e);
+    /** Reads a backup from a stream up to its end, and fails unless it is complete. */
+    public static Manifest check(InputStream stream) throws IOException {
+        try (ZipInputStream zip = new ZipInputStream(new BufferedInputStream(stream))) {
+            // Unlike ZipFile, this class verifies the checksum of each entry.
+            requireEntry(zip, MANIFEST);
+            Manifest manifest = JSON.readValue(zip.readAllBytes(), Manifest.class);
+            requireEntry(zip, AGREEMENT);
+            for (int shard = 0; shard < manifest.shards(); shard++) {
+                requireEntry(zip, SHARD + shard);
+                ShardCopy.check(zip);
+            }
+            zip.closeEntry();
+            stream.transferTo(OutputStream.nullOutputStream());
+            return manifest;
+        } catch (ZipException | EOFException | JsonProcessingException e) {
+            throw unusable("the response", e);
+        }
+    }
+
+    private static void requireEntry(ZipInputStream zip, String name) throws IOException {
+        ZipEntry entry = zip.getNextEntry();
+        if (entry == null || !entry.getName().equals(name)) {
+            throw new ZipException(name + " is missing");
+        }
+    }
+
+    private static IOException unusable(Object file, Exception e) {
+        String reason =
+                switch (e) {
+                    case ZipException _, EOFException _ ->
+                            "it is truncated, corrupt or another kind of file";
+                    case JsonProcessingException _ -> "its manifest is corrupt";
+                    case IOException failure -> FileProblem.reason(failure);
+                    default -> String.valueOf(e.getMessage());
+                };
+        return new IOException(file + " is not a complete backup: " + reason, e);
     }
 
     /** A backup that was taken during an upgrade is from before its cluster had an id. */
@@ -139,6 +179,11 @@ public record BackupFile(Path path, Manifest manifest, Snapshot agreement, Agree
 
     void readShard(int shard, Rows rows) throws IOException {
         read(path, SHARD + shard, rows);
+    }
+
+    /** The rows of a shard in the opened file, without a check of their checksum. */
+    static InputStream shard(ZipFile zip, int shard) throws IOException {
+        return zip.getInputStream(zip.getEntry(SHARD + shard));
     }
 
     private static byte[] bytes(Path path, String name) throws IOException {

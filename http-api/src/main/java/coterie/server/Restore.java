@@ -2,6 +2,7 @@ package coterie.server;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import coterie.config.FileProblem;
 import coterie.consensus.Snapshot;
 import coterie.http.BackupSource;
 import coterie.replication.agreed.AgreedState;
@@ -11,8 +12,8 @@ import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.storage.lmdb.ClaimedFolder;
+import coterie.storage.lmdb.RestoreTarget;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -28,7 +29,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Makes a data folder of a backup. Each failure is an {@link IOException} that tells an operator
@@ -42,6 +42,7 @@ public final class Restore {
     private static final long EPOCHS_SKIPPED = 1_000_000;
 
     private static final int VOTERS = 3;
+    private static final long NEARLY_FULL_BYTES = 16 << 20;
     private static final String INSTEAD =
             "; start the node with an empty data directory and --join, or restore with"
                     + " --whole-cluster";
@@ -114,26 +115,9 @@ public final class Restore {
      */
     public static ClusterId withAll(List<BackupFile> backups, NodeId node, Path folder)
             throws IOException {
+        BackupFile newest = newest(backups);
         SortedMap<String, BackupFile> byNode = new TreeMap<>();
-        for (BackupFile backup : backups) {
-            BackupFile twice = byNode.put(backup.manifest().node(), backup);
-            if (twice != null) {
-                throw new IOException(
-                        twice.path() + " and " + backup.path() + " are backups of the same node");
-            }
-            for (BackupFile other : backups) {
-                ClusterId id = other.agreed().id();
-                if ((id != null && !backup.mayBeOf(id.value()))
-                        || !backup.manifest().ring().equals(other.manifest().ring())) {
-                    throw new IOException(
-                            backup.path()
-                                    + " and "
-                                    + other.path()
-                                    + " are backups of different clusters or rings");
-                }
-            }
-        }
-        BackupFile newest = Collections.max(byNode.values(), BY_AGREEMENT);
+        backups.forEach(backup -> byNode.put(backup.manifest().node(), backup));
         AgreedState was = newest.agreed();
         if (!was.membership().states().containsKey(node)) {
             throw new IOException(
@@ -170,6 +154,32 @@ public final class Restore {
                 false,
                 folder);
         return id;
+    }
+
+    /**
+     * The backup with the newest cluster metadata. Fails unless all are of one cluster and ring.
+     */
+    static BackupFile newest(List<BackupFile> backups) throws IOException {
+        SortedMap<String, BackupFile> byNode = new TreeMap<>();
+        for (BackupFile backup : backups) {
+            BackupFile twice = byNode.put(backup.manifest().node(), backup);
+            if (twice != null) {
+                throw new IOException(
+                        twice.path() + " and " + backup.path() + " are backups of the same node");
+            }
+            for (BackupFile other : backups) {
+                ClusterId id = other.agreed().id();
+                if ((id != null && !backup.mayBeOf(id.value()))
+                        || !backup.manifest().ring().equals(other.manifest().ring())) {
+                    throw new IOException(
+                            backup.path()
+                                    + " and "
+                                    + other.path()
+                                    + " are backups of different clusters or rings");
+                }
+            }
+        }
+        return Collections.max(byNode.values(), BY_AGREEMENT);
     }
 
     /** What an operator has to know who restores a whole cluster from these. */
@@ -220,18 +230,33 @@ public final class Restore {
         if (isOwn) {
             backup.check();
         }
-        try (Stream<Path> files = Files.list(Files.createDirectories(folder))) {
-            if (files.anyMatch(file -> !file.endsWith("lost+found") && !file.endsWith("lock"))) {
-                throw new IOException(folder + " is not empty; nothing was overwritten");
-            }
-        }
-        try (ClaimedFolder claimed = ClaimedFolder.claim(folder)) {
+        try (RestoreTarget _ = RestoreTarget.begin(folder);
+                ClaimedFolder claimed = ClaimedFolder.claim(folder)) {
             for (int next = 0; isOwn && next < manifest.shards(); next++) {
                 int shard = next;
-                backup.readShard(shard, rows -> claimed.restore(shard, rows, isAlone));
+                backup.readShard(
+                        shard,
+                        rows -> {
+                            try {
+                                claimed.restore(shard, rows, isAlone);
+                            } catch (IOException e) {
+                                throw cannotWrite(folder, e);
+                            }
+                        });
             }
             claimed.agreement().write(AgreementFile.encode(BackupFile.withoutVotes(agreement)));
             claimed.label(founded, node, manifest.shards(), manifest.release());
         }
+    }
+
+    /** The storage engine wraps the system's reason, such as a full disk. */
+    private static IOException cannotWrite(Path folder, IOException e) {
+        String reason = FileProblem.reason(e);
+        if (folder.toFile().getUsableSpace() < NEARLY_FULL_BYTES) {
+            reason = "the disk is full";
+        } else if (e.getCause() != null) {
+            reason += ": " + e.getCause().getMessage();
+        }
+        return new IOException("cannot write to " + folder + ": " + reason, e);
     }
 }

@@ -80,6 +80,17 @@ class LauncherTest {
         assertThat(ended.status()).isEqualTo(ExitStatus.FAILED.code());
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"restore", "import-all"})
+    void theHeapOfACommandCanHoldTheLargestKey(String command) throws Exception {
+        Ended ended =
+                shell(
+                        SCRIPT,
+                        thisBuild("-XX:MaxRAM=16g -XX:+PrintFlagsFinal"),
+                        "exec \"$0\" " + command + " --help");
+        assertThat(ended.out()).containsPattern(" MaxHeapSize += " + (8L << 30));
+    }
+
     /** A cluster of one for those commands that need some. */
     private LocalCluster cluster() throws Exception {
         ProcessShare host =

@@ -95,7 +95,8 @@ class TlsTest {
             throws Exception {
         try (ClusterHere cluster = new ClusterHere(folder, 3, settings())) {
             String ca = "--ca=" + file("ca.pem");
-            assertThat(cluster.run(0, "status").err()).contains("unreachable", "PKIX");
+            assertThat(cluster.run(0, "status").err())
+                    .contains("unreachable", "not issued by a trusted CA");
             String token = cluster.run(0, "token", "create", "root", "--role=admin", ca).printed();
             String root = "--token-file=" + Files.writeString(folder.resolve("token"), token);
             cluster.run(

@@ -3,11 +3,8 @@ package coterie.storage.core;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.table.Table;
-import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
-import java.io.DataInputStream;
 import java.io.DataOutputStream;
-import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -27,7 +24,7 @@ import java.util.function.Consumer;
  */
 public final class ShardCopy {
 
-    private static final int END = 255;
+    static final int END = 255;
 
     private ShardCopy() {}
 
@@ -75,7 +72,7 @@ public final class ShardCopy {
      *     may be older than a forgotten deletion, and no cell, since it has forgotten promises
      */
     public static void read(InputStream stream, Target into, boolean isAlone) throws IOException {
-        DataInputStream in = new DataInputStream(new BufferedInputStream(stream));
+        CopiedRows in = new CopiedRows(stream);
         Set<Table> leftOut =
                 isAlone
                         ? EnumSet.of(Table.HINTS, Table.HINT_ORDER, Table.CELLS, Table.CELL_LISTING)
@@ -83,15 +80,18 @@ public final class ShardCopy {
         List<Row> rows = new ArrayList<>();
         long bytes = 0;
         try {
-            for (int number = in.readUnsignedByte();
-                    number != END;
-                    number = in.readUnsignedByte()) {
-                Table table = number == Table.SHARD.number() ? Table.SHARD : Table.logged(number);
-                ByteBuffer key = take(in, in.readUnsignedShort(), KeyCodec.MAX_HINT_BYTES);
-                ByteBuffer value = take(in, in.readInt(), Integer.MAX_VALUE);
+            while (in.next()) {
+                Table table = in.table();
                 if (!leftOut.contains(table)) {
-                    rows.add(new Row(table, key, table == Table.SHARD ? restored(value) : value));
-                    bytes += KeyCodec.MAX_BYTES + value.capacity();
+                    byte[] value = in.value();
+                    rows.add(
+                            new Row(
+                                    table,
+                                    ByteBuffer.wrap(in.key()),
+                                    table == Table.SHARD
+                                            ? restored(ByteBuffer.wrap(value))
+                                            : ByteBuffer.wrap(value)));
+                    bytes += KeyCodec.MAX_BYTES + value.length;
                 }
                 if (bytes >= Recovery.MAX_BATCH_BYTES) {
                     commit(rows, into);
@@ -104,12 +104,18 @@ public final class ShardCopy {
         commit(rows, into);
     }
 
-    private static ByteBuffer take(InputStream in, int length, int most) throws IOException {
-        byte[] bytes = in.readNBytes(Math.clamp(length, 0, most));
-        if (bytes.length != length) {
-            throw new EOFException("a row is cut short");
+    /** Fails if {@link #read} would, without holding large values in memory. */
+    public static void check(InputStream stream) throws IOException {
+        CopiedRows in = new CopiedRows(stream);
+        try {
+            while (in.next()) {
+                if (in.table() == Table.SHARD) {
+                    var _ = restored(ByteBuffer.wrap(in.value()));
+                }
+            }
+        } catch (MalformedException e) {
+            throw new IOException(e.getMessage(), e);
         }
-        return ByteBuffer.wrap(bytes);
     }
 
     private static ByteBuffer restored(ByteBuffer state) throws MalformedException {

@@ -1,0 +1,122 @@
+package coterie.cli;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import coterie.cli.ClusterExport.Part;
+import coterie.http.ExportedForms;
+import coterie.replication.api.BucketProperties;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** Finds the buckets of a cluster. Each member knows only the buckets of its own keys. */
+final class ClusterBuckets {
+
+    private static final int MOST_LOOKS = 10;
+    private static final Duration PAUSE = Duration.ofMillis(200);
+
+    /** Longer than a member reuses its report for {@code /v1/buckets}. */
+    private static final Duration REPORT_REUSE = Duration.ofMillis(5_100);
+
+    /** A member cuts off its report at this many buckets. */
+    private static final int MAX_REPORTED_BUCKETS = 2_000;
+
+    private final ApiClient any;
+    private final SortedSet<Part> parts =
+            new TreeSet<>(Comparator.comparing(Part::bucket).thenComparing(Part::strong));
+    private final Map<String, JsonNode> properties = new TreeMap<>();
+    private final SortedSet<String> missing = new TreeSet<>();
+
+    /**
+     * @param allowsMissing whether members may be down
+     */
+    ClusterBuckets(ApiClient any, boolean allowsMissing) throws InterruptedException {
+        this.any = any;
+        SortedMap<String, String> members = any.members();
+        for (JsonNode member : any.document("/v1/cluster").path("members")) {
+            String id = member.path("id").asText();
+            if (!member.path("reachable").asBoolean(true) && members.remove(id) != null) {
+                missing.add(id);
+            }
+        }
+        if (!missing.isEmpty() && !allowsMissing) {
+            throw new ProblemException(
+                    "not-exported: these members are unreachable: "
+                            + String.join(", ", missing)
+                            + "; start them, or use --allow-missing");
+        }
+        try {
+            for (String address : members.values()) {
+                askMember(address);
+            }
+        } catch (ProblemException | UnreachableException e) {
+            if (!askThroughGivenNode()) {
+                throw e;
+            }
+        }
+    }
+
+    /** The members that are down. */
+    SortedSet<String> missing() {
+        return missing;
+    }
+
+    ClusterExport export() {
+        return ClusterExport.begin(any.cluster(), properties, parts.stream().toList());
+    }
+
+    private void askMember(String address) throws InterruptedException {
+        // Members learn a cluster's own id one after the other, so ids may differ for a moment.
+        for (int look = 1; !any.at(address).cluster().equals(any.cluster()); look++) {
+            if (look == MOST_LOOKS) {
+                throw new ProblemException(
+                        "not-exported: from this machine, "
+                                + address
+                                + " belongs to another cluster");
+            }
+            Thread.sleep(PAUSE);
+        }
+        JsonNode held =
+                any.at(address).withTimeout(ApiClient.LONGEST_TIMEOUT).document("/v1/node/buckets");
+        held.path("ordinary").forEach(name -> parts.add(new Part(name.asText(), false)));
+        held.path("strong").forEach(name -> parts.add(new Part(name.asText(), true)));
+        held.path("configured")
+                .forEach(name -> properties.computeIfAbsent(name.asText(), any::properties));
+    }
+
+    /** For a cluster behind a load balancer or a tunnel. Returns whether the list is complete. */
+    private boolean askThroughGivenNode() throws InterruptedException {
+        ApiClient.Answer first = any.get("/v1/buckets");
+        if (first.status() != 200 || !KeyPages.parse(first.body()).has("buckets")) {
+            return false;
+        }
+        // The first response may lack a bucket that was created just before the export.
+        Thread.sleep(REPORT_REUSE);
+        JsonNode list = any.document("/v1/buckets");
+        JsonNode defaults =
+                new JsonMapper().valueToTree(ExportedForms.properties(BucketProperties.DEFAULT));
+        for (JsonNode bucket : list.path("buckets")) {
+            Part part = new Part(bucket.path("name").asText(), bucket.path("strong").asBoolean());
+            parts.add(part);
+            if (!part.strong() && !bucket.path("properties").equals(defaults)) {
+                properties.put(part.bucket(), bucket.path("properties"));
+            }
+        }
+        return list.path("complete").asBoolean() || (!missing.isEmpty() && onlyMissingAreAbsent());
+    }
+
+    /** The list does not say why it is incomplete, so the other causes are ruled out. */
+    private boolean onlyMissingAreAbsent() {
+        for (JsonNode node : any.document("/v1/cluster/load").path("nodes")) {
+            if (!node.path("state").asText().equals("ok")
+                    && !missing.contains(node.path("id").asText())) {
+                return false;
+            }
+        }
+        return parts.size() < MAX_REPORTED_BUCKETS;
+    }
+}

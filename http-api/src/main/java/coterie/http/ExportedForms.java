@@ -1,0 +1,21 @@
+package coterie.http;
+
+import coterie.replication.api.BucketProperties;
+import coterie.ring.Key;
+import coterie.storage.version.Siblings;
+import java.util.Map;
+
+/** The API's documents, for an export that reads backups instead of a cluster. */
+public final class ExportedForms {
+
+    private ExportedForms() {}
+
+    public static byte[] objectDocument(Key key, Siblings siblings) {
+        return ObjectDocument.toJson(
+                key, ContextTokens.encode(key, siblings.context(), null), siblings);
+    }
+
+    public static Map<String, Object> properties(BucketProperties properties) {
+        return BucketRoutes.document(properties);
+    }
+}

@@ -1,0 +1,112 @@
+package coterie.storage.lmdb;
+
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * A directory into which a backup is being restored. A marker file identifies what a failed restore
+ * has left there, so that the next one can remove it.
+ */
+public final class RestoreTarget implements AutoCloseable {
+
+    /** The name for a temporary copy of a backup in the directory. */
+    public static final String INPUT_NAME = "restore.input";
+
+    private static final String MARKER_NAME = "restore.unfinished";
+
+    /** What is not data. The Kubernetes start script writes pod-id. */
+    private static final Set<String> IGNORED =
+            Set.of(
+                    "lost+found",
+                    "pod-id",
+                    ClaimedFolder.LOCK_NAME,
+                    NativeCode.FOLDER_NAME,
+                    INPUT_NAME,
+                    MARKER_NAME);
+
+    private final Path path;
+    private final FileChannel marker;
+
+    private RestoreTarget(Path path, FileChannel marker) {
+        this.path = path;
+        this.marker = marker;
+    }
+
+    /** Fails unless the directory is absent, is empty, or has only what a failed restore left. */
+    public static void requireEmpty(Path path) throws IOException {
+        boolean isUnfinished = Files.exists(path.resolve(MARKER_NAME));
+        for (Path file : Files.exists(path) ? files(path) : List.<Path>of()) {
+            String name = String.valueOf(file.getFileName());
+            if (!IGNORED.contains(name) && !(isUnfinished && isWrittenByRestore(name))) {
+                throw new IOException(
+                        path + " is not empty: it contains " + name + "; nothing was overwritten");
+            }
+        }
+    }
+
+    /** Creates or empties the directory, and keeps other restores out of it. */
+    @SuppressWarnings("StreamResourceLeak") // the channel holds the lock until close
+    public static RestoreTarget begin(Path path) throws IOException {
+        requireEmpty(Files.createDirectories(path));
+        FileChannel marker = FileChannel.open(path.resolve(MARKER_NAME), CREATE, WRITE);
+        try {
+            if (marker.tryLock() == null) {
+                throw new IOException("another restore into " + path + " is in progress");
+            }
+            DurableFile.syncDirectory(path);
+            RestoreTarget target = new RestoreTarget(path, marker);
+            target.removeUnfinished();
+            return target;
+        } catch (IOException e) {
+            marker.close();
+            throw e;
+        }
+    }
+
+    private static boolean isWrittenByRestore(String name) {
+        return name.startsWith(DataFolder.SHARD_PREFIX)
+                || name.startsWith(DataFolder.AGREEMENT_NAME)
+                || name.startsWith(FolderLabel.FILE_NAME + ".");
+    }
+
+    /** The label is written last, so a directory that has one is complete. */
+    private void removeUnfinished() throws IOException {
+        if (Files.exists(path.resolve(FolderLabel.FILE_NAME))) {
+            return;
+        }
+        for (Path file : files(path)) {
+            if (isWrittenByRestore(String.valueOf(file.getFileName()))) {
+                try (Stream<Path> tree = Files.walk(file)) {
+                    for (Path one : tree.sorted(Comparator.reverseOrder()).toList()) {
+                        Files.delete(one);
+                    }
+                }
+            }
+        }
+    }
+
+    private static List<Path> files(Path path) throws IOException {
+        try (Stream<Path> files = Files.list(path)) {
+            return files.sorted().toList();
+        }
+    }
+
+    /** Removes what was written, unless the restore is complete. */
+    @Override
+    public void close() throws IOException {
+        try (marker) {
+            removeUnfinished();
+            Files.deleteIfExists(path.resolve(MARKER_NAME));
+            DurableFile.syncDirectory(path);
+        }
+    }
+}
