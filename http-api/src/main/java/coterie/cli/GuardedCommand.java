@@ -2,12 +2,11 @@ package coterie.cli;
 
 import coterie.replication.vertx.ElapsedTime;
 import java.io.IOException;
-import java.util.LinkedHashSet;
-import java.util.Set;
+import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Stream;
 
 /** A command that runs only as long as a lock is held. */
 final class GuardedCommand {
@@ -15,40 +14,40 @@ final class GuardedCommand {
     /** A pause does not count the time that a machine sleeps, so that none may be long. */
     private static final long LONGEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    private final Process process;
+    private static final int ENDED_BY_SIGKILL = 128 + 9;
+
+    private final ProcessTree processes;
+    private final Watchdog watchdog;
     private final HeldLock lock;
-    private final Set<ProcessHandle> terminated = new LinkedHashSet<>();
-    private final AtomicBoolean isToEnd;
+    private final AtomicBoolean isToEnd = new AtomicBoolean();
+    private boolean isLost;
     private volatile String trouble = "no renewal succeeded in time";
 
-    private GuardedCommand(Process process, HeldLock lock, AtomicBoolean isToEnd) {
-        this.isToEnd = isToEnd;
-        this.process = process;
+    GuardedCommand(ProcessTree processes, Watchdog watchdog, HeldLock lock) {
+        this.processes = processes;
+        this.watchdog = watchdog;
         this.lock = lock;
     }
 
     /**
-     * Starts the command, renews the lock until the command has ended, ends it where that fails,
-     * and gives the lock back. A signal that ends this process ends the command first.
+     * Starts the command, renews the lock until all its processes have ended, ends them if that
+     * fails, and releases the lock. A signal that ends this process ends the command first.
      *
      * @return the command's exit status
      * @throws IOException where the command cannot be started
      */
-    static int run(ProcessBuilder command, HeldLock lock) throws IOException, InterruptedException {
-        AtomicBoolean isToEnd = new AtomicBoolean();
+    int run(ProcessBuilder command) throws IOException, InterruptedException {
         CompletableFuture<Integer> ended = new CompletableFuture<>();
-        Thread ending = new Thread(() -> endWithCommand(isToEnd, ended), "stop");
+        Thread ending = new Thread(() -> endWithCommand(ended), "stop");
         // The hook comes first, or an early signal would leave the command running unguarded.
         Runtime.getRuntime().addShutdownHook(ending);
         int status = ExitStatus.USAGE.code();
         try {
-            Process process = command.start();
-            new GuardedCommand(process, lock, isToEnd).watch();
-            status = process.waitFor();
+            status = watch(processes.start(command));
             return status;
         } finally {
             try {
-                release(lock);
+                release();
             } finally {
                 ended.complete(status);
             }
@@ -60,39 +59,53 @@ final class GuardedCommand {
         }
     }
 
-    private static void endWithCommand(AtomicBoolean isToEnd, CompletableFuture<Integer> status) {
+    private void endWithCommand(CompletableFuture<Integer> status) {
         isToEnd.set(true);
         Runtime.getRuntime().halt(status.join());
     }
 
-    private void watch() throws InterruptedException {
+    private int watch(Process command) throws InterruptedException {
         long renewedNanos = ElapsedTime.nanos() - lock.ttlNanos();
         long pauseNanos = Math.min(lock.ttlNanos() / 50, LONGEST_PAUSE_NANOS);
-        while (isRunning()) {
+        while (armWatchdog()) {
             LockDuty duty = lock.duty();
             if (duty == LockDuty.KILL) {
-                terminate(true);
-                kill();
-                return;
+                reportLoss();
+                processes.kill();
+                break;
             }
-            if (duty == LockDuty.TERMINATE || isToEnd.get()) {
-                terminate(duty == LockDuty.TERMINATE);
+            if (duty == LockDuty.TERMINATE && !isLost) {
+                reportLoss();
+                processes.terminate();
+            } else if (isToEnd.getAndSet(false) && !isLost) {
+                processes.passOnSignal();
             }
             // A renewal that gets no answer does not keep the next from being tried.
             boolean isDue = ElapsedTime.nanos() - renewedNanos >= lock.ttlNanos() / 6;
-            if (duty != LockDuty.NOTHING && isDue && process.isAlive()) {
+            if (duty != LockDuty.NOTHING && isDue) {
                 renewedNanos = ElapsedTime.nanos();
                 Thread.ofVirtual().start(this::renew);
             }
-            if (process.waitFor(pauseNanos, TimeUnit.NANOSECONDS) && isRunning()) {
+            if (command.isAlive()) {
+                command.waitFor(pauseNanos, TimeUnit.NANOSECONDS);
+            } else {
                 TimeUnit.NANOSECONDS.sleep(pauseNanos);
             }
         }
+        watchdog.arm(List.of(), Duration.ZERO);
+        int status = command.waitFor();
+        if (status == ENDED_BY_SIGKILL && lock.duty() == LockDuty.KILL) {
+            reportLoss(); // the watchdog has acted while this process was stopped
+        }
+        return status;
     }
 
-    /** A shell that is told to end may be gone before what it has started. */
-    private boolean isRunning() {
-        return process.isAlive() || terminated.stream().anyMatch(ProcessHandle::isAlive);
+    /** Returns whether any process of the command is left. */
+    private boolean armWatchdog() {
+        List<ProcessHandle> roots = processes.roots();
+        // After the time of LockDuty.KILL, and before the lock expires.
+        watchdog.arm(roots, Duration.ofNanos(lock.ttlNanos() / 100 * 95 - lock.ageNanos()));
+        return !roots.isEmpty();
     }
 
     private void renew() {
@@ -105,29 +118,15 @@ final class GuardedCommand {
         }
     }
 
-    private void terminate(boolean isLost) {
-        if (terminated.isEmpty()) {
-            if (isLost) {
-                System.err.println(
-                        "lost: the lock was lost, and the command was terminated: " + trouble);
-            }
-            handles().forEach(terminated::add);
-            terminated.forEach(ProcessHandle::destroy);
+    private void reportLoss() {
+        if (!isLost) {
+            isLost = true;
+            System.err.println(
+                    "lost: the lock was lost, and the command was terminated: " + trouble);
         }
     }
 
-    /** The command may have ended by now, and what it left behind have started more. */
-    private void kill() {
-        handles().forEach(terminated::add);
-        terminated.addAll(terminated.stream().flatMap(ProcessHandle::descendants).toList());
-        terminated.forEach(ProcessHandle::destroyForcibly);
-    }
-
-    private Stream<ProcessHandle> handles() {
-        return Stream.concat(Stream.of(process.toHandle()), process.descendants());
-    }
-
-    private static void release(HeldLock lock) {
+    private void release() {
         LockDuty duty = lock.duty();
         if (duty == LockDuty.TERMINATE || duty == LockDuty.KILL) {
             return; // it is lost, or the node is silent and would keep this process waiting

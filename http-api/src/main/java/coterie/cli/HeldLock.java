@@ -3,7 +3,6 @@ package coterie.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import coterie.config.Quantities;
-import coterie.replication.lock.LockRequest.Take;
 import coterie.replication.vertx.ElapsedTime;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -16,6 +15,14 @@ import java.util.Map;
 final class HeldLock {
 
     private static final int CONFLICT = 409;
+
+    /** The wait of one request. A node that freezes meanwhile is noticed only after it. */
+    private static final Duration LONGEST_WAIT = Duration.ofSeconds(10);
+
+    /** What a request may take beyond its wait. */
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
+
+    private static final Duration RETRY_PAUSE = Duration.ofMillis(250);
 
     /** What a request to the lock gave, and when it was sent. */
     private record Grant(long token, long ttlNanos, long sentNanos) {}
@@ -32,27 +39,53 @@ final class HeldLock {
     }
 
     /**
-     * Takes a lock, and waits for it if need be.
+     * Takes a lock. Until the wait is over, a failed request is repeated at the next node.
      *
-     * @throws ProblemException where it cannot be had
+     * @throws ProblemException or {@link UnreachableException} if the lock cannot be acquired
      */
-    static HeldLock take(
-            ApiClient client, String name, String owner, String ttl, Duration patience) {
+    static HeldLock take(ApiClient client, String name, String owner, String ttl, Duration wait)
+            throws InterruptedException {
         String path = "/v1/locks/" + KeyParameters.encoded(name);
-        long end = ElapsedTime.nanos() + patience.toNanos();
+        long end = ElapsedTime.nanos() + wait.toNanos();
+        boolean hasWarned = false;
+        HeldLock lock = null;
         while (true) {
-            long left = Math.clamp(end - ElapsedTime.nanos(), 0, Take.MAX_PATIENCE.toNanos());
-            String wait = Duration.ofNanos(left).toMillis() + "ms";
             long sent = ElapsedTime.nanos();
-            ApiClient.Answer answer =
-                    send(client, "POST", path, Map.of("owner", owner, "ttl", ttl, "wait", wait));
-            if (answer.status() == CONFLICT && end - ElapsedTime.nanos() > 0) {
-                continue;
-            }
-            HeldLock lock = new HeldLock(client, path, grant(answer.successful(), sent));
-            // A wait has used up some of the lock's time, or all of it.
-            if (lock.duty() == LockDuty.NOTHING || lock.renew()) {
-                return lock;
+            Duration left = Duration.ofNanos(Math.clamp(end - sent, 0, LONGEST_WAIT.toNanos()));
+            try {
+                if (lock == null) {
+                    ApiClient.Answer answer =
+                            send(
+                                    client.withTimeout(left.plus(REQUEST_TIMEOUT)),
+                                    "POST",
+                                    path,
+                                    Map.of(
+                                            "owner",
+                                            owner,
+                                            "ttl",
+                                            ttl,
+                                            "wait",
+                                            left.toMillis() + "ms"));
+                    if (answer.status() == CONFLICT && end - ElapsedTime.nanos() > 0) {
+                        continue;
+                    }
+                    lock = new HeldLock(client, path, grant(answer.successful(), sent));
+                }
+                // A wait has used up some of the lock's time, or all of it.
+                if (lock.duty() == LockDuty.NOTHING || lock.renew()) {
+                    return lock;
+                }
+                lock = null;
+            } catch (ProblemException | UnreachableException e) {
+                if (left.isZero()
+                        || (e instanceof ProblemException problem && problem.isRefusal())) {
+                    throw e;
+                }
+                if (!hasWarned) {
+                    System.err.println("coterie: warning: still waiting after: " + e.getMessage());
+                    hasWarned = true;
+                }
+                Thread.sleep(RETRY_PAUSE);
             }
         }
     }
@@ -70,6 +103,9 @@ final class HeldLock {
 
     private static Grant grant(ApiClient.Answer answer, long sentNanos) {
         JsonNode document = KeyPages.parse(answer.body());
+        if (!document.has("token") || !document.has("ttl")) {
+            throw ProblemException.badResponse("the response has no fencing token", null);
+        }
         return new Grant(
                 document.path("token").asLong(),
                 Quantities.time(document.path("ttl").asText()).toNanos(),
@@ -82,6 +118,11 @@ final class HeldLock {
 
     long ttlNanos() {
         return last.ttlNanos();
+    }
+
+    /** The time since the last successful request was sent. */
+    long ageNanos() {
+        return ElapsedTime.nanos() - last.sentNanos();
     }
 
     LockDuty duty() {

@@ -22,7 +22,8 @@ import picocli.CommandLine.Spec;
             "Runs a command while holding a lock.",
             "The command receives the fencing token in COTERIE_FENCE, and its exit status becomes"
                     + " the exit status of 'lock'. If the lock is lost, the command gets SIGTERM, and"
-                    + " then SIGKILL before another client can acquire the lock."
+                    + " then SIGKILL before another client can acquire the lock. The lock is"
+                    + " held until all processes of the command have ended."
         },
         footer = "coterie lock backup --ttl 30s --wait 5m -- ./backup.sh --all",
         mixinStandardHelpOptions = true)
@@ -56,7 +57,8 @@ final class LockCommand implements Subcommand {
     @Parameters(
             index = "0",
             paramLabel = "NAME",
-            description = "the name of the lock: 1 to 64 of A-Z, a-z, 0-9, '.', '_' and '-'")
+            description =
+                    "the name of the lock: 1 to 64 of A-Z, a-z, 0-9, '.', '_', '-', ':' and '/'")
     private String name = "";
 
     @Parameters(
@@ -67,22 +69,29 @@ final class LockCommand implements Subcommand {
     private List<String> guarded = List.of();
 
     @Override
-    public Integer call() throws InterruptedException {
+    public Integer call() throws IOException, InterruptedException {
         time("--ttl", ttl);
-        HeldLock lock =
-                HeldLock.take(
-                        client.client(),
-                        name,
-                        owner == null ? process() : owner,
-                        ttl,
-                        time("--wait", patience));
+        Duration wait = time("--wait", patience);
+        ApiClient api = client.client();
+        // Both are prepared first, so that they use up none of the lock's time.
+        try (Watchdog watchdog = Watchdog.start();
+                ProcessTree processes = new ProcessTree()) {
+            HeldLock lock = HeldLock.take(api, name, owner == null ? process() : owner, ttl, wait);
+            return run(new GuardedCommand(processes, watchdog, lock), lock.token());
+        }
+    }
+
+    private int run(GuardedCommand guard, long token) throws InterruptedException {
         ProcessBuilder builder = new ProcessBuilder(guarded).inheritIO();
-        builder.environment().put("COTERIE_FENCE", name + "=" + lock.token());
+        builder.environment().put("COTERIE_FENCE", name + "=" + token);
         restoreLocale(builder.environment());
         try {
-            return GuardedCommand.run(builder, lock);
+            return guard.run(builder);
         } catch (IOException e) {
-            throw wrong(String.valueOf(e.getMessage()), e);
+            // The JDK puts the system's reason in parentheses, after an error number.
+            String reason =
+                    String.valueOf(e.getMessage()).replaceFirst("(?s).*\\((.*)\\)\\s*$", "$1");
+            throw wrong("cannot run '" + guarded.getFirst() + "': " + reason, e);
         }
     }
 

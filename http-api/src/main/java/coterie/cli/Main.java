@@ -52,7 +52,17 @@ public final class Main implements Runnable {
     @SuppressWarnings("NullAway.Init") // picocli sets it
     private CommandSpec command;
 
+    private static volatile boolean ownsProcess;
+
     private Main() {}
+
+    /**
+     * False if the commands run inside another program, whose signals and children they leave
+     * alone.
+     */
+    static boolean ownsProcess() {
+        return ownsProcess;
+    }
 
     @Override
     public void run() {
@@ -71,6 +81,7 @@ public final class Main implements Runnable {
                             + "' is not in UTF-8, or Java runs without a UTF-8 locale, such as LC_ALL=C.UTF-8");
             System.exit(USAGE);
         }
+        ownsProcess = true;
         System.exit(run(args));
     }
 

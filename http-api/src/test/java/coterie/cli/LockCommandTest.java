@@ -166,8 +166,28 @@ class LockCommandTest {
         answers.put("DELETE", "204 ");
         assertThat(againstMock("--wait 5m", "true").status()).isZero();
         assertThat(requests).hasSize(3);
-        assertThat(requests.get(0)).contains("\"wait\":\"50000ms\"");
+        assertThat(requests.get(0)).contains("\"wait\":\"10000ms\"");
         assertThat(requests.get(1)).startsWith("POST");
+    }
+
+    @Test
+    void aWaitContinuesAfterItsNodeHasFailed() {
+        answers.put("POST", "503 {'type':'urn:coterie:problem:not-ready','detail':'stopping'}");
+        answers.put("second POST", "200 {'token':5,'ttl':'20s'}");
+        answers.put("DELETE", "204 ");
+        assertThat(againstMock("--wait 5m", "true"))
+                .isEqualTo(
+                        new Ended(
+                                0,
+                                "",
+                                "coterie: warning: still waiting after: not-ready: stopping\n"));
+    }
+
+    @Test
+    void aWaitWithoutAnyNodeEndsWithTheCause() {
+        Ended ended = lock(NodeUnderTest.freePorts(1).getFirst(), "--wait 1s", "true");
+        assertThat(ended.status()).isEqualTo(1);
+        assertThat(ended.err()).contains("still waiting", "\nunreachable: ");
     }
 
     /** Runs a command against a node that answers each method as it is told. */
@@ -259,7 +279,8 @@ class LockCommandTest {
         assertThat(shell("--ttl 365d", "true").err()).startsWith("bad-request: ttl is \"365d\"");
         Ended missing = lock(api.port(), "--ttl 9s", "no-such-command");
         assertThat(missing.status()).isEqualTo(2);
-        assertThat(missing.err()).contains("no-such-command");
+        assertThat(missing.err())
+                .startsWith("coterie: cannot run 'no-such-command': No such file or directory\n");
         assertThat(shell("--ttl 9s", "exit 0")).isEqualTo(new Ended(0, "", ""));
     }
 
