@@ -37,7 +37,7 @@ public record Tolerance(int n, int r, int w) {
         }
         return losses.isEmpty()
                 ? null
-                : "it tolerates fewer failures than the current N=%d R=%d W=%d: %s"
+                : "it tolerates fewer failures than the current N=%s R=%s W=%s: %s"
                         .formatted(current.n, current.r, current.w, String.join(", and ", losses));
     }
 

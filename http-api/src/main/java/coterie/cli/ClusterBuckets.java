@@ -102,8 +102,15 @@ final class ClusterBuckets {
         for (JsonNode bucket : list.path("buckets")) {
             Part part = new Part(bucket.path("name").asText(), bucket.path("strong").asBoolean());
             parts.add(part);
-            if (!part.strong() && !bucket.path("properties").equals(defaults)) {
-                properties.put(part.bucket(), bucket.path("properties"));
+            // Version 0.2.0 does not list the properties.
+            JsonNode own =
+                    part.strong()
+                            ? defaults
+                            : bucket.has("properties")
+                                    ? bucket.get("properties")
+                                    : any.properties(part.bucket());
+            if (!own.equals(defaults)) {
+                properties.put(part.bucket(), own);
             }
         }
         return list.path("complete").asBoolean() || (!missing.isEmpty() && onlyMissingAreAbsent());

@@ -167,7 +167,7 @@ public record Safety(
             reasons.add(
                     new Reason(
                             Verdict.DEGRADED,
-                            "Keys should have %d replicas, but only %d members store data. Add members."
+                            "Keys should have %s replicas, but only %s members store data. Add members."
                                     .formatted(wanted, n)));
         } else if (n == 1) {
             reasons.add(
@@ -179,14 +179,14 @@ public record Safety(
                     new Reason(
                             Verdict.AT_RISK,
                             remedy(lacking, n)
-                                    + " With N = %d, no majority of the replicas is healthy in %s."
+                                    + " With N = %s, no majority of the replicas is healthy in %s."
                                             .formatted(n, count(lacking.size(), "partition"))));
         }
     }
 
     /** Names the members that deprive the partitions of their majority. */
     private static String remedy(List<Partition> lacking, int n) {
-        SortedSet<String> missing = new TreeSet<>();
+        TreeSet<String> missing = new TreeSet<>();
         for (Partition partition : lacking) {
             partition.replicas().stream()
                     .limit(n)

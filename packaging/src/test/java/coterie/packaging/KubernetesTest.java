@@ -1,8 +1,5 @@
 package coterie.packaging;
 
-import java.util.List;
-import java.util.stream.Collectors;
-import coterie.config.Settings;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -12,11 +9,14 @@ import coterie.config.Configuration;
 import coterie.config.Identity;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
+import coterie.config.Settings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -165,14 +165,20 @@ class KubernetesTest {
 
     @ParameterizedTest
     @CsvSource({"coterie-3, coterie-3-old", "coterie-2, coterie-2"})
-    void aPodThatLostItsVolumeRejoinsUnderItsIdThroughAPodThatIsUp(String name, String id) throws Exception {
+    void aPodThatLostItsVolumeRejoinsUnderItsIdThroughAPodThatIsUp(String name, String id)
+            throws Exception {
         String members =
                 """
                 {"members":[{"id":"coterie-30-x","http":"h:1","peer":"coterie-30.%3$s:9101"},\
                 {"id":"%2$s","http":"%1$s.%3$s:8101","peer":"%1$s.%3$s:9101","zone":"default"}]}
                 """
                         .formatted(name, id, "coterie-peers.ns.svc");
-        Identity node = started(pod(name).with("FOUNDING", false).with("MEMBERS", members).with("DOWN", "coterie-0"));
+        Identity node =
+                started(
+                        pod(name)
+                                .with("FOUNDING", false)
+                                .with("MEMBERS", members)
+                                .with("DOWN", "coterie-0"));
         assertThat(node.id().value()).isEqualTo(id);
         assertThat(node.join()).asString().contains("coterie-1.");
     }
@@ -189,12 +195,18 @@ class KubernetesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"'# tls.ca:', http, ''", "'tls.ca: \"/tls/ca.crt\"   # coterie.yaml:3', https, /tls/ca.crt"})
-    void theProbesAndScriptsUseTlsIfTheNodeDoes(String printed, String scheme, String ca) throws Exception {
+    @CsvSource({
+        "'# tls.ca:', http, ''",
+        "'tls.ca: \"/tls/ca.crt\"   # coterie.yaml:3', https, /tls/ca.crt"
+    })
+    void theProbesAndScriptsUseTlsIfTheNodeDoes(String printed, String scheme, String ca)
+            throws Exception {
         Shell pod = pod("coterie-3").with("SCALE", "{\"spec\": {\"replicas\": 3}}");
         Files.writeString(folder.resolve("printed"), printed + "\n");
         store(started(pod).id().value());
-        assertThat(folder.resolve("requests")).content().contains(ca + " -H @- " + scheme + "://coterie-0.");
+        assertThat(folder.resolve("requests"))
+                .content()
+                .contains(ca + " -H @- " + scheme + "://coterie-0.");
         assertThat(pod.run(script("/lifecycle/preStop/exec")).strip())
                 .contains("--url " + scheme + "://coterie-3.coterie-peers.ns.svc:8101")
                 .endsWith(ca);
@@ -212,17 +224,22 @@ class KubernetesTest {
     @Test
     void aFailedProbeRestartsTheNodeSoonAndTheHostDoesNotChooseTheShards() throws Exception {
         for (String probe : List.of("/startupProbe", "/livenessProbe")) {
-            assertThat(container(probe + "/terminationGracePeriodSeconds").asInt()).isBetween(60, 120);
+            assertThat(container(probe + "/terminationGracePeriodSeconds").asInt())
+                    .isBetween(60, 120);
         }
         pod("coterie-0");
-        assertThat(Settings.from(new SettingSources().file(folder.resolve("coterie.yaml"))).storage().shards())
+        assertThat(
+                        Settings.from(new SettingSources().file(folder.resolve("coterie.yaml")))
+                                .storage()
+                                .shards())
                 .hasValue(container("/resources/requests/cpu").asInt());
     }
 
     /** Each row is what kubectl shows in one round: the available pods, then each pod's state. */
     @Test
     void anUpdateRestartsAReadyPodOnlyWhileAllOthersAreAvailable() throws Exception {
-        assertThat(manifest("StatefulSet").at("/spec/updateStrategy/type").asText()).isEqualTo("OnDelete");
+        assertThat(manifest("StatefulSet").at("/spec/updateStrategy/type").asText())
+                .isEqualTo("OnDelete");
         String printed =
                 new Shell(folder)
                         .with("PATH", folder + ":" + System.getenv("PATH"))
@@ -252,8 +269,14 @@ class KubernetesTest {
                                 """);
         assertThat(printed.lines().map(line -> line.replaceFirst(":.*", "")))
                 .containsExactly(
-                        "delete pod c-0", "waiting", "waiting", "delete pod c-2", "waiting", "waiting",
-                        "delete pod c-1", "all 3 pods are up to date");
+                        "delete pod c-0",
+                        "waiting",
+                        "waiting",
+                        "delete pod c-2",
+                        "waiting",
+                        "waiting",
+                        "delete pod c-1",
+                        "all 3 pods are up to date");
     }
 
     @ParameterizedTest

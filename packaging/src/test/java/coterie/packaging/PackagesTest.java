@@ -1,18 +1,18 @@
 package coterie.packaging;
 
-import java.io.IOException;
-import java.util.regex.Pattern;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -83,7 +83,10 @@ class PackagesTest {
         assertThat(home.resolve("LICENSE")).exists();
         assertThat(home.resolve("samples/cities.ndjson")).exists();
         assertThat(home.resolve("kubernetes/coterie.yaml")).exists();
-        assertThat(linkTargets(home)).hasSizeGreaterThan(100).filteredOn(Files::notExists).isEmpty();
+        assertThat(linkTargets(home))
+                .hasSizeGreaterThan(100)
+                .filteredOn(Files::notExists)
+                .isEmpty();
         String licences = Files.readString(home.resolve("licenses/THIRD-PARTY.txt"));
         try (Stream<Path> jars = Files.list(home.resolve("lib/node"))) {
             List<String> names =
@@ -121,7 +124,9 @@ class PackagesTest {
                         Files.readString(root.resolve("usr/lib/systemd/system/coterie.service"))));
 
         assertThat(root.resolve("etc/passwd")).content().startsWith(unit.getProperty("User") + ":");
-        assertThat(root.resolve("usr/share/doc/coterie/copyright")).content().contains("Apache-2.0");
+        assertThat(root.resolve("usr/share/doc/coterie/copyright"))
+                .content()
+                .contains("Apache-2.0");
         assertThat(unit)
                 .containsEntry("StartLimitIntervalSec", "0")
                 .containsEntry("RestartPreventExitStatus", "2 3");
