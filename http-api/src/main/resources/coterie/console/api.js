@@ -49,7 +49,10 @@ export async function send(path, request = {}) {
   try {
     return await fetch(path, { ...request, headers, cache: "no-store", signal: AbortSignal.timeout(PATIENCE_MILLIS) });
   } catch {
-    throw new Problem(0, `This node is not responding.${request.method ? " The change may or may not have been made." : ""}`);
+    throw new Problem(
+      0,
+      `This node is not responding.${request.method ? " The change may or may not have been made." : ""}`,
+    );
   }
 }
 

@@ -16,7 +16,8 @@ function reshape(one) {
   const zone = h("input", { required: true, maxlength: 64, value: one.zone });
   return {
     title: `Weight and zone of ${one.id}`,
-    explanation: "Partitions are assigned in proportion to weight, and weight 0 makes the member a standby. Replicas are spread across zones.",
+    explanation:
+      "Partitions are assigned in proportion to weight, and weight 0 makes the member a standby. Replicas are spread across zones.",
     fields: [field("Weight", weight), field("Zone", zone)],
     request: () => ({ method: "PATCH", path: pathOf(one), body: { weight: weight.valueAsNumber, zone: zone.value } }),
   };
@@ -45,7 +46,10 @@ function replace(one, cluster) {
     explanation: one.reachable
       ? "The member hands over its partitions to a standby, and its process exits."
       : "A standby copies the partitions from the other replicas. Data that only this member stores is lost.",
-    fields: [field("Standby that takes over", by), ...(one.reachable ? [field("Proceed without a handover, although the member is reachable", force)] : [])],
+    fields: [
+      field("Standby that takes over", by),
+      ...(one.reachable ? [field("Proceed without a handover, although the member is reachable", force)] : []),
+    ],
     request: () => ({ method: "POST", path: `${pathOf(one)}/replace`, body: { by: by.value }, force: force.checked }),
   };
 }

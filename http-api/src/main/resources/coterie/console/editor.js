@@ -37,13 +37,17 @@ function content({ bytes: all, text, type }) {
     (text && /[/+]json\b/i.test(type) ? formatted(text) : text?.slice(0, SHOWN_CHARACTERS)) ??
     Array.from(all.subarray(0, SHOWN_BYTES), (byte) => byte.toString(16).padStart(2, "0")).join(" ");
   const isCut = text === null ? all.length > SHOWN_BYTES : text.length > SHOWN_CHARACTERS;
-  return [h("pre", { class: "value", dir: "auto", tabindex: 0 }, shown), isCut && note("Only the beginning of the value is shown.")];
+  return [
+    h("pre", { class: "value", dir: "auto", tabindex: 0 }, shown),
+    isCut && note("Only the beginning of the value is shown."),
+  ];
 }
 
 /** @param {Bucket} bucket @param {Held} held */
 function summary(bucket, { values, version }) {
   if (values.length === 0) return "There is no value under this key.";
-  if (bucket.strong) return `A strong key at version ${version}. A write succeeds only if the key still has this version.`;
+  if (bucket.strong)
+    return `A strong key at version ${version}. A write succeeds only if the key still has this version.`;
   return values.length === 1
     ? "One value."
     : `${count(values.length, "sibling")} from concurrent writes. Write a value that merges them, or keep only one.`;
@@ -92,7 +96,8 @@ export function editor(bucket, key, first, changed) {
   /** @param {SubmitEvent} event */
   function submit(event) {
     event.preventDefault();
-    if (text.value === "" && held.values.length > 0 && !confirm(`Replace the value of ${key} with an empty value?`)) return;
+    if (text.value === "" && held.values.length > 0 && !confirm(`Replace the value of ${key} with an empty value?`))
+      return;
     // A text area turns every line end into LF, so an untouched value is written as it was.
     if (filled.value && filled.type === type.value && filled.text === text.value) return put(filled.value);
     const lineEnd = filled.value?.text?.includes("\r\n") ? "\r\n" : "\n";
@@ -160,7 +165,11 @@ export function editor(bucket, key, first, changed) {
       buttons,
       h("button", { class: "primary", disabled }, held.values.length > 1 ? "Write the merge" : "Write"),
       held.values.length > 0 &&
-        h("button", { type: "button", class: "danger", disabled, onclick: () => confirm(`Delete ${key}?`) && put(null) }, "Delete"),
+        h(
+          "button",
+          { type: "button", class: "danger", disabled, onclick: () => confirm(`Delete ${key}?`) && put(null) },
+          "Delete",
+        ),
       disabled && h("span", { class: "quiet" }, `Writing requires the role write:${bucket.name}.`),
     );
   }

@@ -88,12 +88,19 @@ export function keysView() {
   function drawBuckets() {
     if (!known) return;
     const rows = known.buckets.map((one) => [
-      h("a", { href: link(one), "aria-current": link(one) === link(chosen()) && "true" }, one.name, one.strong && " (strong)"),
+      h(
+        "a",
+        { href: link(one), "aria-current": link(one) === link(chosen()) && "true" },
+        one.name,
+        one.strong && " (strong)",
+      ),
       describe(one),
     ]);
     show(
       buckets,
-      rows.length > 0 ? table("Buckets", ["Bucket", "Properties"], rows) : note("No bucket that you may read has keys yet."),
+      rows.length > 0
+        ? table("Buckets", ["Bucket", "Properties"], rows)
+        : note("No bucket that you may read has keys yet."),
       !known.complete && note("The list may be incomplete, because a member did not report all its buckets."),
     );
   }

@@ -133,7 +133,16 @@ export function loadView() {
           "Current load",
           table(
             "Load",
-            ["Node", "Reads/s", "Writes/s", "p50 latency (ms)", "p99 latency (ms)", "Quorum failures/s", "Rejected (429)/s", "CPU %"],
+            [
+              "Node",
+              "Reads/s",
+              "Writes/s",
+              "p50 latency (ms)",
+              "p99 latency (ms)",
+              "Quorum failures/s",
+              "Rejected (429)/s",
+              "CPU %",
+            ],
             rows,
           ),
           note(

@@ -72,7 +72,9 @@ async function poll() {
     if (mine !== turn) return;
     // The first picture does not wait for the other members, one of which may be slow.
     if (!state) arrived({ ...own, safety: null, storage: null });
-    const [safety, load, storage] = await Promise.all(["safety", "load", "storage"].map((name) => json(`v1/cluster/${name}`)));
+    const [safety, load, storage] = await Promise.all(
+      ["safety", "load", "storage"].map((name) => json(`v1/cluster/${name}`)),
+    );
     if (mine !== turn) return;
     remember(load);
     arrived({ ...own, safety, storage });
@@ -138,7 +140,11 @@ function askForToken(refusal) {
         !refusal && h("button", { type: "button", onclick: () => signIn(null) }, "Continue without a token"),
       ),
       messages,
-      note("An administrator creates one with ", h("code", {}, "coterie token create"), ". It is stored only in this browser tab."),
+      note(
+        "An administrator creates one with ",
+        h("code", {}, "coterie token create"),
+        ". It is stored only in this browser tab.",
+      ),
     ),
   );
   token.focus();

@@ -232,7 +232,12 @@ export function ringView() {
       { class: "stack" },
       change,
       list,
-      h("div", { class: "columns" }, card("Partitions", drawing, legend, field("Colour by zone", byZone)), finder.element),
+      h(
+        "div",
+        { class: "columns" },
+        card("Partitions", drawing, legend, field("Colour by zone", byZone)),
+        finder.element,
+      ),
     ),
     opened: finder.opened,
     update(next) {

@@ -19,7 +19,12 @@ function summary({ verdict, reasons }) {
   return card(
     h("span", { class: `answer ${verdict}` }, headline),
     h("p", {}, MEANINGS[verdict]),
-    others.length > 0 && h("ul", {}, others.map((reason) => h("li", {}, reason.text))),
+    others.length > 0 &&
+      h(
+        "ul",
+        {},
+        others.map((reason) => h("li", {}, reason.text)),
+      ),
   );
 }
 
@@ -58,8 +63,10 @@ function ranges(ids) {
 
 /** @param {Partition} partition */
 const stateOf = ({ missing, unverified }) =>
-  [...missing.toSorted().map((id) => `${id} is missing`), ...unverified.toSorted().map((id) => `${id} is unverified`)]
-    .join(", ");
+  [
+    ...missing.toSorted().map((id) => `${id} is missing`),
+    ...unverified.toSorted().map((id) => `${id} is unverified`),
+  ].join(", ");
 
 /** @param {Partition[]} group */
 function oldestComparison(group) {
@@ -70,7 +77,10 @@ function oldestComparison(group) {
 /** @param {Partition[]} all */
 function partitions(all) {
   const faults = (/** @type {Partition} */ one) => one.missing.length + one.unverified.length;
-  const groups = Map.groupBy(all.toSorted((one, other) => faults(other) - faults(one)), stateOf);
+  const groups = Map.groupBy(
+    all.toSorted((one, other) => faults(other) - faults(one)),
+    stateOf,
+  );
   const rows = [...groups].map(([state, group]) => [
     h("span", { class: state ? "warn" : "good" }, state || "All replicas are healthy"),
     group.length,

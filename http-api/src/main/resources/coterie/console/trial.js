@@ -78,7 +78,8 @@ function fate(trial, node, before, now, isAlone) {
   if (!now) return "";
   if (!trial.primaries.includes(node))
     return now.values.length > 0 ? "stores it as a hint" : before?.values.length ? "delivered its hint" : "";
-  if (dots(before) === dots(now)) return isAlone ? h("span", { class: "warn" }, "differs from the others") : "unchanged";
+  if (dots(before) === dots(now))
+    return isAlone ? h("span", { class: "warn" }, "differs from the others") : "unchanged";
   const stored = trial.steps.some((step) => step.to === node && step.step === "store" && step.answer === "ok");
   if (trial.wrote && stored) return "stored it before the response";
   return h("span", { class: "good" }, trial.wrote ? "caught up after the response" : "repaired");
@@ -94,7 +95,10 @@ function replicas(trial, now) {
     shown(now[index]),
     fate(trial, node, trial.before[index], now[index], differ),
   ]);
-  return card("Replica contents", table("Replicas", ["Node", "Role", "Value before", "Value now", "What happened"], rows));
+  return card(
+    "Replica contents",
+    table("Replicas", ["Node", "Role", "Value before", "Value now", "What happened"], rows),
+  );
 }
 
 /** @returns {View} */

@@ -116,7 +116,8 @@ public final class AgreedCodec {
             out.varint(state.credentials().size());
             state.credentials().values().forEach(one -> one.encode(out));
         }
-        if (state.lease() instanceof AgreedLease lease) {
+        AgreedLease lease = state.lease();
+        if (lease != null) {
             out.u64(lease.heldNanos());
             out.u64(lease.awaitedNanos());
         }

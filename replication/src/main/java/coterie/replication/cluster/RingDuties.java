@@ -261,10 +261,10 @@ public final class RingDuties {
                         && !wouldLoseSeat(command, membership)
                         && (!(command instanceof Command.Advance)
                                 || StrongLists.areLearned(state, giver.transfers()));
+        Command setLease = term.due(state, hasPassed);
         if (command != null && isDue) {
             propose(command);
-        } else if (term.due(state, hasPassed) instanceof Command setLease
-                && agreement.mayUseNewestFormat(List.of())) {
+        } else if (setLease != null && agreement.mayUseNewestFormat(List.of())) {
             propose(setLease);
         }
         seeToVoters(membership);
@@ -286,10 +286,11 @@ public final class RingDuties {
         if (!(command instanceof Command.Advance) || change == null) {
             return false;
         }
+        NodeId newcomer = membership.newcomer();
         return switch (change.step()) {
             case BEGIN ->
                     change.isCancelled()
-                            && membership.newcomer() instanceof NodeId newcomer
+                            && newcomer != null
                             && agreement.voters().contains(newcomer);
             case SWITCH ->
                     change.change().departing().stream().anyMatch(agreement.voters()::contains);

@@ -159,9 +159,9 @@ final class Poll extends Operation implements Calls.Asker<RegisterReply.Said> {
         } else if (!hasEnded()) {
             states.put(from, stateOf(reply.answer()));
             tracer().heard(from, stateOf(reply.answer()));
-            if (reply.ageNanos() > 0
-                    && reply.answer() instanceof Answer.Known known
-                    && known.state().version() instanceof Version version) {
+            Version version =
+                    reply.answer() instanceof Answer.Known known ? known.state().version() : null;
+            if (version != null && reply.ageNanos() > 0) {
                 listener.aged(version, reply.ageNanos());
             }
             listener.said(from, reply.answer());
