@@ -67,7 +67,7 @@ final class ChangeDriver {
             SortedMap<NodeId, TransferStatus> transfers) {
         return change.change().givesUpDeparting()
                 || change.change().departing().stream()
-                        .map(transfers::get)
+                        .map(member -> transfers.get(member))
                         .allMatch(told ->
                                 told != null
                                         && told.epoch().equals(membership.epoch())

@@ -390,7 +390,7 @@ class HandshakeTest {
     @Test
     void rejectsVersion020OnceTheClusterUsesTheNewestFormat() throws Exception {
         String hello = HexFormat.of().formatHex(helloOf(fixture.settings(N2)));
-        int features = hello.lastIndexOf("%016x".formatted(Greeting.FEATURES));
+        int features = hello.lastIndexOf(HexFormat.of().toHexDigits(Greeting.FEATURES));
         byte[] old = HexFormat.of().parseHex(hello);
         old[features / 2 + Long.BYTES - 1] = (byte) (Greeting.OWN_IDS | Greeting.DISKS);
         PeerSettings settings = fixture.settings(N1);
