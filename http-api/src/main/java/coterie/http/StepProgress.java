@@ -77,7 +77,7 @@ record StepProgress(
                     needs.put(arrival.node(), Need.COPY);
                 }
                 if (isGivenUp) {
-                    departing.forEach(needs::remove);
+                    needs.keySet().removeAll(departing);
                 }
             }
             case SWITCH -> {

@@ -97,8 +97,10 @@ class CommandsTest {
                         new Ended(
                                 2,
                                 "",
-                                "coterie: unknown command 'stauts'; did you mean 'status'?\n"
-                                        + "Try 'coterie --help'.\n"));
+                                """
+                                coterie: unknown command 'stauts'; did you mean 'status'?
+                                Try 'coterie --help'.
+                                """));
         assertThat(Ended.of("help", "gte").err()).contains("did you mean 'get'?");
         assertThat(Ended.of("token", "lst").err())
                 .contains("did you mean 'list'?", "'coterie token --help'");

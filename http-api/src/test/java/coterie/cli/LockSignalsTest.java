@@ -39,6 +39,7 @@ class LockSignalsTest {
 
     @AfterEach
     void killLeftovers() {
+        started.addAll(started.stream().flatMap(ProcessHandle::descendants).toList());
         started.forEach(ProcessHandle::destroyForcibly);
     }
 

@@ -245,11 +245,15 @@ class ObservingTest {
                         "the node's own answer counts",
                         () -> !explainRead(cluster.url(0), path).contains("unverified"));
 
-                others.forEach(NodeUnderTest::pause);
-                String explanation = explainRead(cluster.url(0), path);
-                others.forEach(NodeUnderTest::resume);
-
-                assertThat(explanation).as(path).contains("\"hedge\"");
+                // A process may still respond for a moment after SIGSTOP was sent.
+                ProcessCluster.await(
+                        "the read of " + path + " is hedged",
+                        () -> {
+                            others.forEach(NodeUnderTest::pause);
+                            String explanation = explainRead(cluster.url(0), path);
+                            others.forEach(NodeUnderTest::resume);
+                            return explanation.contains("\"hedge\"");
+                        });
             }
         }
     }

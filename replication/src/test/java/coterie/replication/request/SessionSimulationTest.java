@@ -51,7 +51,7 @@ class SessionSimulationTest {
     @Tag("ci")
     void aMistakeIsFound(SessionWorld.Mistake mistake) {
         OptionalLong red =
-                LongStream.rangeClosed(1, CI_SEEDS.last())
+                LongStream.rangeClosed(1, LONG_SEEDS)
                         .filter(seed ->
                                 !new SessionWorld(seed, mistake).run().violations().isEmpty())
                         .findFirst();
