@@ -65,6 +65,12 @@ final class Rehearsal {
     /** The lease that a node is configured with at its next start, if it is not the usual one. */
     final SortedMap<NodeId, Long> leaseNanos = new TreeMap<>();
 
+    /** Planted fault: a node counts on its lease for as long as its own setting says. */
+    boolean leasesFollowOwnSetting;
+
+    /** Planted fault: a node sees no member that could take a voter's seat. */
+    boolean nonVotersSeemUnreachable;
+
     double loss;
     boolean nobodyFetches;
     boolean nobodyHandsOver;

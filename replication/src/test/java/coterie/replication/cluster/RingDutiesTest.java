@@ -2,6 +2,7 @@ package coterie.replication.cluster;
 
 import static coterie.replication.cluster.Rehearsal.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.replication.agreed.AgreedLease;
 import coterie.replication.agreed.AgreedState;
@@ -16,6 +17,7 @@ import coterie.ring.Undertaking;
 import coterie.ring.property.Property;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -400,20 +402,31 @@ class RingDutiesTest {
         rehearsal.run(20 * SECOND);
     }
 
-    /**
-     * The rehearsal fails as soon as a member serves by a ring that the others have left behind.
-     */
-    @Test
-    void aMemberWithALongerSettingStopsServingBeforeTheOthersPassIt() {
+    /** The rehearsal fails as soon as a member serves by a ring that the others have left. */
+    private static Rehearsal removeAMemberWithALongerSetting(boolean withFault) {
         Rehearsal rehearsal = settled(21, 5);
         restartWithLease(rehearsal, N5, 120 * SECOND);
+        rehearsal.leasesFollowOwnSetting = withFault;
 
         rehearsal.cutOff.add(N5);
         rehearsal.propose(N1, new RingChange.Remove(N5, true));
         rehearsal.run(40 * SECOND);
+        return rehearsal;
+    }
+
+    @Test
+    void aMemberWithALongerSettingStopsServingBeforeTheOthersPassIt() {
+        Rehearsal rehearsal = removeAMemberWithALongerSetting(false);
 
         assertThat(membership(rehearsal, N1).former()).containsExactly(N5);
         assertThat(rehearsal.life(N5).servesStrict()).isFalse();
+    }
+
+    @Test
+    void aLeaseThatFollowsTheMembersOwnSettingIsDetected() {
+        assertThatThrownBy(() -> removeAMemberWithALongerSetting(true))
+                .isInstanceOf(AssertionError.class)
+                .hasMessageContaining("n5 serves before");
     }
 
     @Test
@@ -436,8 +449,7 @@ class RingDutiesTest {
         }
     }
 
-    @Test
-    void twoDeadMembersAreRemovedInOneChange() {
+    private static Rehearsal removeWhileTwoAreDead(NodeId... removed) {
         Rehearsal rehearsal = settled(23, 5);
         rehearsal.crash(N4);
         rehearsal.crash(N5);
@@ -445,10 +457,16 @@ class RingDutiesTest {
         rehearsal.propose(
                 N1,
                 RingChange.of(
-                        List.of(
-                                new RingChange.Remove(N4, false),
-                                new RingChange.Remove(N5, false))));
+                        Stream.of(removed)
+                                .<RingChange>map(node -> new RingChange.Remove(node, false))
+                                .toList()));
         rehearsal.run(60 * SECOND);
+        return rehearsal;
+    }
+
+    @Test
+    void twoDeadMembersAreRemovedInOneChange() {
+        Rehearsal rehearsal = removeWhileTwoAreDead(N4, N5);
 
         assertThat(membership(rehearsal, N1).former()).containsExactly(N4, N5);
         assertThat(steps(rehearsal))
@@ -456,18 +474,33 @@ class RingDutiesTest {
     }
 
     @Test
-    void votersSpreadOverTheZonesSoThatLosingAnyZoneStopsNothing() {
+    void aChangeThatOmitsOneOfTwoDeadMembersWaitsForIt() {
+        Rehearsal rehearsal = removeWhileTwoAreDead(N4);
+
+        assertThat(steps(rehearsal)).containsExactly(Undertaking.Step.BEGIN);
+    }
+
+    /** All three voters begin in one zone, which is lost after two members got other zones. */
+    private static boolean survivesTheLossOfTheFirstZone(boolean withFault) {
         Rehearsal rehearsal = settled(24, 5);
+        rehearsal.nonVotersSeemUnreachable = withFault;
         rehearsal.propose(N1, new Command.SetMember(N4, null, "b"));
         rehearsal.run(60 * SECOND);
         rehearsal.propose(N1, new Command.SetMember(N5, null, "c"));
         rehearsal.run(60 * SECOND);
-        assertThat(rehearsal.life(N4).agreement.view().voters()).hasSize(3).contains(N4, N5);
 
         List.of(N1, N2, N3).forEach(rehearsal::crash);
         rehearsal.run(30 * SECOND);
+        return rehearsal.life(N4).servesStrict() && rehearsal.life(N5).servesStrict();
+    }
 
-        assertThat(rehearsal.life(N4).servesStrict()).isTrue();
-        assertThat(rehearsal.life(N5).servesStrict()).isTrue();
+    @Test
+    void votersSpreadOverTheZonesSoThatLosingAnyZoneStopsNothing() {
+        assertThat(survivesTheLossOfTheFirstZone(false)).isTrue();
+    }
+
+    @Test
+    void seatsThatDoNotMoveAreDetected() {
+        assertThat(survivesTheLossOfTheFirstZone(true)).isFalse();
     }
 }

@@ -72,7 +72,12 @@ final class Understudy implements Environment, AgreementListener, RingPort {
     }
 
     boolean servesStrict() {
-        return adopted != null && duties.mayServeStrict(nanos());
+        long usual = Rehearsal.SETTINGS.leaseNanos();
+        long extra =
+                rehearsal.leasesFollowOwnSetting
+                        ? rehearsal.leaseNanos.getOrDefault(self, usual) - usual
+                        : 0;
+        return adopted != null && duties.mayServeStrict(nanos() - extra);
     }
 
     private Membership membership() {
@@ -197,7 +202,8 @@ final class Understudy implements Environment, AgreementListener, RingPort {
     @Override
     public boolean isReachable(NodeId member) {
         looks++;
-        return rehearsal.isReachable(self, member);
+        return rehearsal.isReachable(self, member)
+                && (!rehearsal.nonVotersSeemUnreachable || agreement.voters().contains(member));
     }
 
     @Override

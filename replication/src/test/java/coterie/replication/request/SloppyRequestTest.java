@@ -366,6 +366,17 @@ class SloppyRequestTest {
         assertThat(((ReadOutcome.Read) read.getFirst()).siblings()).isEqualTo(Stage.written(1));
     }
 
+    /** The planted fault: the fallback passes for informed, so its "not found" wins. */
+    @Test
+    void anEmptyFallbackThatClaimsAContextDecidesTheRead() {
+        reads(Count.Word.QUORUM, null);
+        stage.pass(PATIENCE_MILLIS);
+
+        answers(fallback, Siblings.of(Stage.written(1).context(), List.of()), true);
+
+        assertThat(((ReadOutcome.Read) read.getFirst()).siblings().values()).isEmpty();
+    }
+
     @Test
     void anEmptyFallbackCountsOnceThePrimariesAreUnreachable() {
         anEmptyFallbackRespondsFirst();

@@ -373,8 +373,8 @@ class TransactionsTest {
         change(troupe, "n2", "a", null);
     }
 
-    @Test
-    void requestsForAHotKeyAreServedInTheirOrderOfArrival() {
+    /** Sends requests for one key, and returns by how many places one was served out of order. */
+    private int disorderOfRequestsForAHotKey() {
         List<Integer> served = new ArrayList<>();
         List<Object> outcomes = new ArrayList<>();
         int requests = 60;
@@ -401,10 +401,35 @@ class TransactionsTest {
         }
         troupe.pass(5_000);
 
-        assertThat(outcomes).hasSize(requests).noneMatch(Failure.class::isInstance);
+        assertThat(outcomes).hasSize(requests);
+        return outcomes.stream().anyMatch(Failure.class::isInstance)
+                ? requests
+                : IntStream.range(0, requests)
+                        .map(place -> Math.abs(served.get(place) - place))
+                        .max()
+                        .orElseThrow();
+    }
+
+    @Test
+    void requestsForAHotKeyAreServedInTheirOrderOfArrival() {
         // A request reaches the proposer a few milliseconds earlier or later, by its kind and node.
-        assertThat(IntStream.range(0, requests))
-                .allMatch(place -> Math.abs(served.get(place) - place) <= 6);
+        assertThat(disorderOfRequestsForAHotKey()).isLessThanOrEqualTo(6);
+    }
+
+    @Test
+    void transactionsThatBypassTheQueueAreDetected() {
+        troupe.onArrival((to, message) -> {
+            if (message instanceof RegisterRequest.Propose sent
+                    && sent.action() instanceof StrongRequest.Intend intend) {
+                var bypass = new StrongRequest.Intend(intend.intent(), intend.condition());
+                troupe.node(to.value()).received(troupe.senderOf(message),
+                    new RegisterRequest.Propose(sent.id(), sent.epoch(), sent.key(), bypass, sent.fence(), sent.timeoutMillis(), false));
+                return false;
+            }
+            return true;
+        });
+
+        assertThat(disorderOfRequestsForAHotKey()).isGreaterThan(20);
     }
 
     /** Clean-ups, repairs and archiving all read their registers in such rounds. */
