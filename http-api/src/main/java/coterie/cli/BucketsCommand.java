@@ -20,7 +20,7 @@ final class BucketsCommand extends DocumentCommand {
 
     @Override
     void print(JsonNode document, Console console) {
-        Table table = new Table("BUCKET", "KEYS", "N", "R", "W", "QUORUM", "CONFLICT");
+        Table table = new Table("BUCKET", "KIND", "N", "R", "W", "QUORUM", "CONFLICT");
         for (JsonNode bucket : document.path("buckets")) {
             JsonNode properties = bucket.path("properties");
             table.row(

@@ -45,7 +45,7 @@ final class ReplicationDebt {
 
     private static String verified(JsonNode antiEntropy) {
         return antiEntropy.path("neverVerified").asInt() > 0
-                ? "not yet since startup"
+                ? "not since startup or ring change"
                 : antiEntropy.path("oldestVerifiedAt").asText("-");
     }
 

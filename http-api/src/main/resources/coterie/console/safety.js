@@ -71,7 +71,7 @@ const stateOf = ({ missing, unverified }) =>
 /** @param {Partition[]} group */
 function oldestComparison(group) {
   const oldest = Math.min(...group.map((one) => (one.comparedAt ? Date.parse(one.comparedAt) : 0)));
-  return oldest > 0 ? new Date(oldest).toLocaleString() : "not yet since startup";
+  return oldest > 0 ? new Date(oldest).toLocaleString() : "not since startup or ring change";
 }
 
 /** @param {Partition[]} all */

@@ -47,7 +47,7 @@ class ReplicationDebtTest {
     @Test
     void pairsThatWereNeverComparedAreCounted() {
         add("n1", "{\"antiEntropy\":{\"neverVerified\":2,\"exchanges\":[{},{},{}]}}");
-        assertThat(debt.lines().getLast()).contains("not yet since startup");
+        assertThat(debt.lines().getLast()).contains("not since startup or ring change");
     }
 
     @Test
