@@ -113,7 +113,8 @@ public final class ContextTokens {
         try {
             bytes = DECODER.decode(token);
         } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException("is not base64url; pass the context of a read unchanged", e);
+            throw new IllegalArgumentException(
+                    "is not base64url; pass the context of a read unchanged", e);
         }
         if (!ENCODER.encodeToString(bytes).equals(token)) {
             throw new IllegalArgumentException("is not canonical base64url");

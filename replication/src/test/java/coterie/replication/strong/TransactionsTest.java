@@ -422,8 +422,17 @@ class TransactionsTest {
             if (message instanceof RegisterRequest.Propose sent
                     && sent.action() instanceof StrongRequest.Intend intend) {
                 var bypass = new StrongRequest.Intend(intend.intent(), intend.condition());
-                troupe.node(to.value()).received(troupe.senderOf(message),
-                    new RegisterRequest.Propose(sent.id(), sent.epoch(), sent.key(), bypass, sent.fence(), sent.timeoutMillis(), false));
+                troupe.node(to.value())
+                        .received(
+                                troupe.senderOf(message),
+                                new RegisterRequest.Propose(
+                                        sent.id(),
+                                        sent.epoch(),
+                                        sent.key(),
+                                        bypass,
+                                        sent.fence(),
+                                        sent.timeoutMillis(),
+                                        false));
                 return false;
             }
             return true;
