@@ -249,13 +249,11 @@ public final class Restore {
         }
     }
 
-    /** The storage engine wraps the system's reason, such as a full disk. */
+    /** A full disk can also show as a partial write or as missing native code. */
     private static IOException cannotWrite(Path folder, IOException e) {
         String reason = FileProblem.reason(e);
         if (folder.toFile().getUsableSpace() < NEARLY_FULL_BYTES) {
             reason = "the disk is full";
-        } else if (e.getCause() != null) {
-            reason += ": " + e.getCause().getMessage();
         }
         return new IOException("cannot write to " + folder + ": " + reason, e);
     }

@@ -300,6 +300,36 @@ class CompleteExportTest {
         }
     }
 
+    @Test
+    void aRestoreThatCannotWriteNamesTheCause() throws Exception {
+        Path backup = folder.resolve("n1.zip");
+        try (ClusterHere cluster = cluster("one", 1)) {
+            for (int i = 0; i < 16; i++) {
+                cluster.run(0, "put", "b", "k" + i, "x".repeat(500_000)).printed();
+            }
+            Files.write(backup, backUp(cluster, 0));
+        }
+        Path data = folder.resolve("restored");
+        List<String> command =
+                new ArrayList<>(List.of("bash", "-c", "ulimit -f 2048 && exec \"$@\"", "bash"));
+        command.addAll(ArchivedClasses.java());
+        command.addAll(
+                List.of(
+                        "coterie.cli.Main",
+                        "restore",
+                        "--whole-cluster",
+                        "--id=n1",
+                        "--data=" + data,
+                        backup.toString()));
+
+        Process restore = new ProcessBuilder(command).redirectErrorStream(true).start();
+
+        assertThat(new String(restore.getInputStream().readAllBytes(), UTF_8))
+                .contains("not-restored: cannot write to " + data, "size limit")
+                .doesNotContain("LMDB", "error code");
+        assertThat(restore.waitFor()).isEqualTo(1);
+    }
+
     private static byte[] exportedState(Path data) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         Ended.into(out, "recover", "--data", data.toString(), "--export", "-").printed();

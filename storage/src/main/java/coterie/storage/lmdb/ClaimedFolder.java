@@ -20,6 +20,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.lmdbjava.LmdbException;
 
 /**
  * A data folder that nobody else can have, before it is known whose it is going to be: a node that
@@ -224,6 +225,12 @@ public final class ClaimedFolder implements AutoCloseable {
         Path folder = path.resolve(DataFolder.SHARD_PREFIX + shard);
         try (LmdbTables tables = LmdbTables.open(folder, StorageSettings.defaults(1))) {
             ShardCopy.read(rows, tables::commit, isAlone);
+        } catch (IOException | LmdbException e) {
+            // A failure to enlarge the map is not wrapped.
+            if ((e instanceof LmdbException ? e : e.getCause()) instanceof LmdbException fault) {
+                throw new IOException(Faults.reason(fault), e);
+            }
+            throw e;
         }
         DurableFile.syncDirectory(folder);
     }

@@ -14,6 +14,15 @@ import org.lmdbjava.LmdbNativeException;
 /** What errors of LMDB and of the commit log mean for the shard. */
 final class Faults {
 
+    /** EIO, which LMDB also reports for a partial write. */
+    private static final int IO_ERROR = 5;
+
+    /** ENOMEM. */
+    private static final int NO_MEMORY = 12;
+
+    /** EFBIG. */
+    private static final int FILE_TOO_LARGE = 27;
+
     /** Linux's ENOSPC. */
     private static final int NO_SPACE = 28;
 
@@ -37,6 +46,25 @@ final class Faults {
                 || (e instanceof LmdbNativeException fault
                         && (fault.getResultCode() == NO_SPACE
                                 || fault.getResultCode() == QUOTA_EXCEEDED));
+    }
+
+    /** The cause for an operator, without LMDB's codes. */
+    static String reason(LmdbException e) {
+        if (e instanceof Env.MapFullException) {
+            return "the shard has reached its maximum size";
+        }
+        int code = e instanceof LmdbNativeException fault ? fault.getResultCode() : 0;
+        return switch (code) {
+            case IO_ERROR -> "the disk failed, or a quota or file size limit cut a write short";
+            case NO_MEMORY -> "there is not enough memory or address space (see ulimit -v)";
+            case FILE_TOO_LARGE -> "a file exceeds the size limit (see ulimit -f)";
+            case NO_SPACE -> "the disk is full";
+            case QUOTA_EXCEEDED -> "the disk quota is used up";
+            default ->
+                    code > 0
+                            ? words(code)
+                            : "the shard's files are corrupt or of an unknown format";
+        };
     }
 
     /**

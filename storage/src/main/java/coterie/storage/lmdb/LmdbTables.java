@@ -95,7 +95,7 @@ final class LmdbTables implements SortedTables {
                 env.close();
             }
             throw new FolderRefusedException(
-                    Reason.DAMAGED, folder, "cannot be opened: " + e.getMessage(), e);
+                    Reason.DAMAGED, folder, "cannot be opened: " + Faults.reason(e), e);
         }
     }
 
