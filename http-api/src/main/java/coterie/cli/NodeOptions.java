@@ -23,7 +23,8 @@ final class NodeOptions {
     @Option(
             names = "--config",
             paramLabel = "FILE",
-            description = "a YAML file with settings (default: $COTERIE_CONFIG)")
+            description =
+                    "a YAML file with settings, or - for standard input (default: $COTERIE_CONFIG)")
     private @Nullable Path file;
 
     private boolean logsJson;

@@ -11,9 +11,10 @@ import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 
 /** The file name {@code -}, which means standard input or standard output. */
-final class StandardStream {
+public final class StandardStream {
 
-    static final Path NAME = Path.of("-");
+    /** The name as a path. */
+    public static final Path NAME = Path.of("-");
 
     private StandardStream() {}
 

@@ -41,7 +41,7 @@ public final class SettingSources {
     record Given(String text, String origin) {}
 
     /**
-     * Takes in a YAML file. Call it before the others.
+     * Takes in a YAML file, or standard input for {@code -}. Call it before the others.
      *
      * @throws InvalidSettingException where it cannot be read as YAML; other mistakes are noted
      */

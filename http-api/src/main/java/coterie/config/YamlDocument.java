@@ -1,5 +1,6 @@
 package coterie.config;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.StringWriter;
@@ -61,12 +62,12 @@ final class YamlDocument {
      */
     record Entry(String key, Value value, String origin, boolean isMerged) {}
 
-    private final Path file;
+    private final String file;
     private final Parser parser;
     private final Consumer<String> warnings;
     private final Map<String, Value> anchors = new HashMap<>();
 
-    private YamlDocument(Path file, String text, Consumer<String> warnings) {
+    private YamlDocument(String file, String text, Consumer<String> warnings) {
         this.file = file;
         this.parser = new ParserImpl(new StreamReader(text), new LoaderOptions());
         this.warnings = warnings;
@@ -75,9 +76,15 @@ final class YamlDocument {
     /**
      * @throws InvalidSettingException if the file cannot be read as a YAML mapping
      */
-    static Mapping read(Path file, Consumer<String> warnings) {
+    static Mapping read(Path path, Consumer<String> warnings) {
+        boolean isInput = path.toString().equals("-");
+        String file = isInput ? "(standard input)" : path.toString();
         StringWriter text = new StringWriter();
-        try (Reader in = new UnicodeReader(Files.newInputStream(file))) {
+        try (Reader in =
+                new UnicodeReader(
+                        isInput
+                                ? new ByteArrayInputStream(System.in.readAllBytes())
+                                : Files.newInputStream(path))) {
             in.transferTo(text);
             // Concatenated files have byte order marks in the middle.
             String unmarked = text.toString().replaceAll("(?m)^\uFEFF", "");

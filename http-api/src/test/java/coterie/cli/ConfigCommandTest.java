@@ -8,7 +8,9 @@ import coterie.ring.NodeId;
 import coterie.security.Secrets;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.lmdb.DataFolder;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
@@ -26,6 +28,18 @@ class ConfigCommandTest {
                 command,
                 "--config",
                 Files.writeString(folder.resolve("node.yaml"), yaml).toString());
+    }
+
+    @Test
+    void aDashReadsTheSettingsFromStandardInput() {
+        InputStream before = System.in;
+        try {
+            System.setIn(new ByteArrayInputStream("partitions: 16".getBytes(UTF_8)));
+            assertThat(Ended.of("config", "print", "--config", "-").printed())
+                    .containsPattern("partitions: \"16\" +# \\(standard input\\):1");
+        } finally {
+            System.setIn(before);
+        }
     }
 
     @Test

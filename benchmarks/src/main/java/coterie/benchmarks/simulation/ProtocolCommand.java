@@ -2,6 +2,7 @@ package coterie.benchmarks.simulation;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import coterie.benchmarks.charts.SequenceChart;
+import coterie.cli.StandardStream;
 import coterie.cli.Subcommand;
 import coterie.cli.ToolCommands;
 import coterie.config.FileProblem;
@@ -57,7 +58,8 @@ public final class ProtocolCommand implements Subcommand {
     @Option(
             names = "--output",
             paramLabel = "FILE",
-            description = "Also write the chart to FILE.svg or FILE.json; may be repeated.")
+            description =
+                    "Also write the chart to FILE.svg or FILE.json; may be repeated. With -, print the JSON instead of the text.")
     private List<Path> outputs = List.of();
 
     @Option(names = "--list", description = "List all protocols and their scenarios.")
@@ -84,8 +86,10 @@ public final class ProtocolCommand implements Subcommand {
                             : pick(line, "scenario", scenario, scenarios);
             SequenceChart chart =
                     new SequenceChart(script.run().apply(seed == null ? script.seed() : seed));
-            outputs.forEach(file -> write(line, chart, file));
-            line.getOut().print(chart.text());
+            outputs.stream()
+                    .filter(file -> !file.equals(StandardStream.NAME))
+                    .forEach(file -> write(line, chart, file));
+            line.getOut().print(outputs.contains(StandardStream.NAME) ? json(chart) : chart.text());
         }
         line.getOut().flush();
         return 0;
@@ -114,15 +118,15 @@ public final class ProtocolCommand implements Subcommand {
                     line, "--output is '" + file + "', but must end in .svg or .json");
         }
         try {
-            Files.writeString(
-                    file,
-                    lower.endsWith(".svg")
-                            ? chart.svg()
-                            : new ObjectMapper().valueToTree(chart.play()).toPrettyString() + "\n");
+            Files.writeString(file, lower.endsWith(".svg") ? chart.svg() : json(chart));
         } catch (IOException e) {
             throw new ParameterException(
                     line, "cannot write " + file + ": " + FileProblem.reason(e), e);
         }
+    }
+
+    private static String json(SequenceChart chart) {
+        return new ObjectMapper().valueToTree(chart.play()).toPrettyString() + "\n";
     }
 
     /** By protocol and scenario. */

@@ -1,10 +1,13 @@
 package coterie.benchmarks.simulation;
 
+import coterie.cli.StandardStream;
 import coterie.config.FileProblem;
 import coterie.consensus.simulation.Epidemic;
 import coterie.consensus.simulation.LogCosts;
 import coterie.consensus.simulation.LogProtocol;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
@@ -43,7 +46,8 @@ public final class ProtocolsCommand implements Callable<Integer> {
             names = "--into",
             paramLabel = "FILE",
             description =
-                    "Also replace the tables in this page, which must have the markers of docs/protocols.md.")
+                    "Also replace the tables in this page, which must have the markers of docs/protocols.md."
+                            + " With -, read the page from standard input and print the new page instead of the tables.")
     private @Nullable Path page;
 
     /** Made by the command line. */
@@ -53,31 +57,44 @@ public final class ProtocolsCommand implements Callable<Integer> {
     public Integer call() {
         CommandLine line = Objects.requireNonNull(spec).commandLine();
         try {
-            String text = page == null ? BEGIN + END : Files.readString(page);
+            boolean isFilter = StandardStream.NAME.equals(page);
+            String text = read(page);
             int begin = text.indexOf(BEGIN);
             int end = text.indexOf(END);
             if (begin < 0 || end < begin) {
                 throw new ParameterException(
-                        line, page + " lacks the lines " + BEGIN.strip() + " and " + END.strip());
+                        line,
+                        (isFilter ? "standard input" : page)
+                                + " lacks the lines "
+                                + BEGIN.strip()
+                                + " and "
+                                + END.strip());
             }
             String tables = logs() + "\n" + gossip();
-            line.getOut().print(tables);
+            String renewed =
+                    text.substring(0, begin) + BEGIN + "\n" + tables + "\n" + text.substring(end);
+            line.getOut().print(isFilter ? renewed : tables);
             line.getOut().flush();
-            if (page != null) {
-                Files.writeString(
-                        page,
-                        text.substring(0, begin)
-                                + BEGIN
-                                + "\n"
-                                + tables
-                                + "\n"
-                                + text.substring(end));
+            if (page != null && !isFilter) {
+                Files.writeString(page, renewed);
             }
             return 0;
         } catch (IOException e) {
             throw new ParameterException(
                     line, "cannot use " + page + ": " + FileProblem.reason(e), e);
         }
+    }
+
+    private static String read(@Nullable Path page) throws IOException {
+        if (page == null) {
+            return BEGIN + END;
+        }
+        return page.equals(StandardStream.NAME)
+                ? StandardCharsets.UTF_8
+                        .newDecoder()
+                        .decode(ByteBuffer.wrap(System.in.readAllBytes()))
+                        .toString()
+                : Files.readString(page);
     }
 
     private static String logs() {

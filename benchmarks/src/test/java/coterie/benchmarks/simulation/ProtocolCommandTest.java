@@ -9,6 +9,7 @@ import coterie.cli.Main;
 import coterie.consensus.simulation.Script;
 import coterie.ring.golden.Golden;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
@@ -121,6 +122,26 @@ class ProtocolCommandTest {
         assertThat(run(0, "protocol", "gossip", "--seed=2"))
                 .isEqualTo(run(0, "protocol", "gossip", "--seed=2"))
                 .isNotEqualTo(run(0, "protocol", "gossip"));
+    }
+
+    @Test
+    void aDashPrintsTheJson() throws IOException {
+        Path json = folder.resolve("a.json");
+
+        assertThat(run(0, "protocol", "zab", "--output=-", "--output=" + json))
+                .isEqualTo(Files.readString(json));
+    }
+
+    @Test
+    void aDashReadsThePageFromStandardInput() {
+        InputStream before = System.in;
+        System.setIn(InputStream.nullInputStream());
+        try {
+            assertThat(run(2, "bench", "protocols", "--into=-"))
+                    .contains("standard input lacks the lines");
+        } finally {
+            System.setIn(before);
+        }
     }
 
     @Test
