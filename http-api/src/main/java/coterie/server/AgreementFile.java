@@ -138,7 +138,12 @@ final class AgreementFile implements StateStore {
      */
     @Override
     public void save(byte[] state, Runnable durable) {
-        saved.save(encode(content.founders(), state), durable);
+        saveAfter(() -> {}, state, durable);
+    }
+
+    /** See {@link SavedState#saveAfter}. */
+    void saveAfter(SavedState.Write first, byte[] state, Runnable durable) {
+        saved.saveAfter(first, encode(content.founders(), state), durable);
     }
 
     /** Nothing is written any more once this has returned. */

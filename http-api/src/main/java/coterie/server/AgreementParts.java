@@ -20,6 +20,7 @@ import coterie.replication.vertx.ShardLoop;
 import coterie.ring.ClusterId;
 import coterie.ring.MemberState;
 import coterie.ring.NodeId;
+import coterie.storage.codec.MalformedException;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
@@ -98,10 +99,43 @@ final class AgreementParts implements AgreementListener {
                         .register(registry);
         this.loop = transport.shards().getFirst();
         this.file = new AgreementFile(storage.agreement(), found, loop.mailbox());
-        this.agreement = new Agreement(self, found.state(), file, loop.environment(), this);
+        this.agreement = new Agreement(self, found.state(), this::save, loop.environment(), this);
         this.isFounder = found.founders().containsKey(self);
         this.zone = new FounderZone(self, identity.zone(), agreement, loop);
+        try {
+            label(state());
+        } catch (IOException e) {
+            // The other members reject an older version in any case, and each save tries again.
+            LOG.warn("the data directory's label cannot be updated yet: {}", FileProblem.reason(e));
+        }
         agreed(state());
+    }
+
+    /**
+     * The node acts on new metadata only once it is saved. Writing the label as part of the save
+     * thus locks older versions out before anything is stored that they would drop.
+     */
+    private void save(byte[] log, Runnable durable) {
+        AgreedState learned = decode(agreement.snapshot());
+        file.saveAfter(() -> label(learned), log, durable);
+    }
+
+    private static AgreedState decode(Snapshot learned) {
+        try {
+            return AgreedCodec.decodeState(learned.state().toArray());
+        } catch (MalformedException e) {
+            throw new IllegalStateException("this node cannot read its own metadata", e);
+        }
+    }
+
+    /** Makes versions that cannot read this state reject the data directory. It may sync. */
+    private void label(AgreedState state) throws IOException {
+        int format = AgreedCodec.formatOf(state);
+        if (format == AgreedCodec.NEWEST_STATE_FORMAT) {
+            storage.useNewestFormat();
+        } else if (format > AgreedCodec.STATE_FORMAT) {
+            storage.finishUpgrade();
+        }
     }
 
     /** Gives all that is agreed on, on the first loop. */
@@ -147,23 +181,8 @@ final class AgreementParts implements AgreementListener {
 
     @Override
     public void agreed(AgreedState state) {
-        boolean isNewest = AgreedCodec.formatOf(state) == AgreedCodec.NEWEST_STATE_FORMAT;
-        if (isNewest) {
+        if (AgreedCodec.formatOf(state) == AgreedCodec.NEWEST_STATE_FORMAT) {
             transport.useNewestFormat();
-        }
-        if (AgreedCodec.formatOf(state) > AgreedCodec.STATE_FORMAT) {
-            try {
-                if (isNewest) {
-                    storage.useNewestFormat();
-                } else {
-                    storage.finishUpgrade();
-                }
-            } catch (IOException e) {
-                // The other members refuse an older program in any case.
-                LOG.warn(
-                        "the data directory's label cannot be updated yet: {}",
-                        FileProblem.reason(e));
-            }
         }
         followMembers(state);
     }

@@ -35,18 +35,28 @@ final class SavedState implements StateStore {
 
     @Override
     public void save(byte[] state, Runnable durable) {
-        WRITERS.newThread(() -> write(state, durable)).start();
+        saveAfter(() -> {}, state, durable);
+    }
+
+    /** A write to another file that may be repeated. */
+    interface Write {
+        void run() throws IOException;
+    }
+
+    /** Saves the state once the other write has succeeded. Neither blocks the caller. */
+    void saveAfter(Write first, byte[] state, Runnable durable) {
+        WRITERS.newThread(() -> write(first, state, durable)).start();
     }
 
     /**
      * A disk that is full, or fails for a while, is tried again until it has recovered. That is
      * said once: it may be the log that fills the disk.
      */
-    private void write(byte[] state, Runnable durable) {
+    private void write(Write first, byte[] state, Runnable durable) {
         boolean hasFailed = false;
         while (!abandoned) {
             try {
-                if (writeOnce(state)) {
+                if (writeOnce(first, state)) {
                     if (hasFailed) {
                         LOG.info("{} has now been written", what);
                     }
@@ -66,8 +76,9 @@ final class SavedState implements StateStore {
         }
     }
 
-    private synchronized boolean writeOnce(byte[] state) throws IOException {
+    private synchronized boolean writeOnce(Write first, byte[] state) throws IOException {
         if (!abandoned) {
+            first.run();
             file.write(state);
         }
         return !abandoned;

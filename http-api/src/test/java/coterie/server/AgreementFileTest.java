@@ -14,8 +14,10 @@ import coterie.storage.lmdb.DurableFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -68,6 +70,29 @@ class AgreementFileTest {
         durable.await();
         assertThat(found(beginning(2, 6)))
                 .isEqualTo(new AgreementFile.Content(first.founders(), later));
+    }
+
+    @Test
+    void aStateIsNotSavedUntilTheWriteBeforeItHasSucceeded() throws Exception {
+        AgreementFile.Content first = found(beginning(1, 5));
+        LogState later = first.state().with(new Persist.Enrolled());
+        List<Long> sizes = new CopyOnWriteArrayList<>();
+        CountDownLatch durable = new CountDownLatch(1);
+        Files.delete(folder.resolve("agreement"));
+        SavedState.Write failsOnce =
+                () -> {
+                    sizes.add(folder.resolve("agreement").toFile().length());
+                    if (sizes.size() == 1) {
+                        throw new IOException("the disk is full");
+                    }
+                };
+
+        new AgreementFile(file, first, Runnable::run)
+                .saveAfter(failsOnce, DurableStateCodec.encode(later), durable::countDown);
+
+        durable.await();
+        assertThat(sizes).containsExactly(0L, 0L);
+        assertThat(found(first).state()).isEqualTo(later);
     }
 
     @Test
