@@ -114,6 +114,7 @@ final class DevCommand implements Subcommand {
             end.status(ExitStatus.FAILED);
             throw e;
         }
+        Logging.flush();
         System.out.println("ready " + String.join(" ", cluster.urls()));
         System.out.flush();
         Thread prompt = new Thread(() -> takeCommands(cluster, end), "prompt");

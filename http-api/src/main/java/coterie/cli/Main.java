@@ -5,6 +5,7 @@ import coterie.config.InvalidSettingException;
 import coterie.config.Nearest;
 import coterie.config.SettingSources;
 import coterie.server.StartException;
+import coterie.telemetry.Logging;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
@@ -256,6 +257,7 @@ public final class Main implements Runnable {
     }
 
     private static int failed(Exception e, CommandLine line, ParseResult parsed) throws Exception {
+        Logging.flush();
         PrintWriter err = line.getErr();
         switch (e) {
             case ProblemException problem -> err.println(problem.getMessage());

@@ -2,7 +2,9 @@ package coterie.cli;
 
 import coterie.config.Setting;
 import coterie.server.ProcessShare;
+import coterie.telemetry.Logging;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -15,6 +17,8 @@ import picocli.CommandLine.Model.UsageMessageSpec;
 
 /** What the commands that run nodes have in common: their settings, and how their process ends. */
 final class NodeProcess {
+
+    private static final Duration FATAL_FLUSH_TIMEOUT = Duration.ofSeconds(1);
 
     private NodeProcess() {}
 
@@ -69,6 +73,8 @@ final class NodeProcess {
                                     System.Logger.Level.ERROR,
                                     "an invariant was violated; the process exits",
                                     broken);
+                    // The other event loops still run, so the wait is short.
+                    Logging.flushed(FATAL_FLUSH_TIMEOUT).join();
                     Runtime.getRuntime().halt(ExitStatus.FAILED.code());
                 });
     }
@@ -104,8 +110,7 @@ final class NodeProcess {
                                                     ExitStatus.DONE.code(),
                                                     ExitStatus.FAILED.code());
                                         }
-                                        System.out.flush();
-                                        System.err.flush();
+                                        Logging.flush();
                                         // A process that a signal ends would report the signal; one
                                         // that stopped in order reports 0.
                                         Runtime.getRuntime().halt(status.get());

@@ -8,6 +8,8 @@ import coterie.server.Server;
 import coterie.server.StartException;
 import coterie.telemetry.Logging;
 import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -50,6 +52,7 @@ final class ServeCommand implements Subcommand {
             Server server = Server.start(told.identity(), told.settings(), host);
             running.set(server);
             if (server.awaitReady()) {
+                Logging.flush();
                 System.out.println("ready " + server.url());
                 System.out.flush();
             }
@@ -65,20 +68,29 @@ final class ServeCommand implements Subcommand {
         }
     }
 
+    /** Runs on an event loop, and must end the process even if nobody reads standard error. */
     private void leave(Farewell farewell, NodeProcess.End end) {
-        if (node.logsJson()) {
-            LoggerFactory.getLogger(ServeCommand.class)
-                    .atLevel(farewell.kind() == Farewell.Kind.IN_ORDER ? Level.INFO : Level.ERROR)
-                    .log(farewell.words());
-        } else {
-            System.err.println("coterie: " + farewell.words());
-        }
         end.status(
                 switch (farewell.kind()) {
                     case IN_ORDER -> ExitStatus.DONE;
                     case GIVEN_UP -> ExitStatus.NO_MEMBER;
                     case FORGETFUL, RUNS_TWICE -> ExitStatus.FAILED;
                 });
-        end.ask();
+        var _ =
+                CompletableFuture.runAsync(
+                                () -> announce(farewell), Thread.ofPlatform().daemon()::start)
+                        .orTimeout(2 * Logging.FLUSH_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+                        .whenComplete((_, _) -> end.ask());
+    }
+
+    private void announce(Farewell farewell) {
+        if (node.logsJson()) {
+            LoggerFactory.getLogger(ServeCommand.class)
+                    .atLevel(farewell.kind() == Farewell.Kind.IN_ORDER ? Level.INFO : Level.ERROR)
+                    .log(farewell.words());
+        } else {
+            Logging.flush();
+            System.err.println("coterie: " + farewell.words());
+        }
     }
 }

@@ -38,11 +38,10 @@ final class Proposals {
             long timeoutNanos,
             String subject,
             Consumer<AgreedState> agreed) {
-        exchange.report().proposes(command);
-        changes.propose(
-                command,
-                timeoutNanos,
-                decision -> exchange.onLoop(() -> answer(exchange, decision, subject, agreed)));
+        Consumer<Decision> decided =
+                decision -> exchange.onLoop(() -> answer(exchange, decision, subject, agreed));
+        Runnable propose = () -> changes.propose(command, timeoutNanos, decided);
+        exchange.report().proposes(command, () -> exchange.onLoop(propose));
     }
 
     /**

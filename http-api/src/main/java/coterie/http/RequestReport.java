@@ -10,6 +10,7 @@ import coterie.telemetry.Spans;
 import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
+import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +30,10 @@ final class RequestReport {
 
     private static final Logger LOG = LoggerFactory.getLogger(RequestReport.class);
     private static final Logger AUDIT = LoggerFactory.getLogger(Logging.AUDIT);
+
+    /** How long a blocked log may delay an administrative change. */
+    private static final Duration AUDIT_TIMEOUT = Duration.ofSeconds(1);
+
     private static final CharSequence ID = HttpHeaders.createOptimized("X-Request-Id");
     static final CharSequence EXPLAIN = HttpHeaders.createOptimized("Coterie-Explain");
     private static final Pattern FIT_FOR_LOGS = Pattern.compile("[!-~]{1,128}");
@@ -134,8 +139,9 @@ final class RequestReport {
     }
 
     /** Told before it is done, since the node may die before it knows the outcome. */
-    void proposes(Command command) {
+    void proposes(Command command, Runnable onceLogged) {
         log(() -> AUDIT.info("proposes {}", command));
+        var _ = Logging.flushed(AUDIT_TIMEOUT).thenRun(onceLogged);
     }
 
     void failed(Throwable failure) {

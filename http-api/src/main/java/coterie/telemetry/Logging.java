@@ -23,6 +23,12 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 
@@ -37,6 +43,11 @@ public final class Logging extends ContextAwareBase implements Configurator {
     public static final String AUDIT = "coterie.audit";
 
     private static final int AUDIT_DAYS = 400;
+
+    /** How long a process waits for an output that nobody reads. */
+    public static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
+
+    private static final List<BackgroundAppender> BACKGROUND = new CopyOnWriteArrayList<>();
 
     /** Control characters are replaced, so that no client writes a line of its own. */
     private static final String PATTERN =
@@ -61,7 +72,8 @@ public final class Logging extends ContextAwareBase implements Configurator {
     }
 
     /**
-     * From now on the process logs as the settings say.
+     * From now on the process logs as the settings say, and in the background, so that a full pipe
+     * or a slow disk blocks no event loop. It must {@link #flush} before it exits.
      *
      * @throws IOException where the audit file cannot be written
      */
@@ -77,10 +89,37 @@ public final class Logging extends ContextAwareBase implements Configurator {
         if (settings.isJson()) {
             useJson();
         }
+        Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
+        if (root.getAppender("stderr") instanceof OutputStreamAppender<ILoggingEvent> direct) {
+            root.addAppender(inBackground(direct, context));
+            root.detachAppender(direct);
+        }
         Path audit = settings.auditFile();
         if (audit != null) {
-            context.getLogger(AUDIT).addAppender(daily(context, audit, settings.isJson()));
+            context.getLogger(AUDIT)
+                    .addAppender(inBackground(daily(context, audit, settings.isJson()), context));
         }
+    }
+
+    private static Appender<ILoggingEvent> inBackground(
+            Appender<ILoggingEvent> target, LoggerContext context) {
+        BackgroundAppender appender = BackgroundAppender.around(target, context);
+        BACKGROUND.add(appender);
+        return appender;
+    }
+
+    /** Completes once all that was logged until now is written, or after the timeout. */
+    public static CompletableFuture<@Nullable Void> flushed(Duration timeout) {
+        return CompletableFuture.allOf(
+                        BACKGROUND.stream()
+                                .map(BackgroundAppender::flushed)
+                                .toArray(CompletableFuture<?>[]::new))
+                .completeOnTimeout(null, timeout.toNanos(), TimeUnit.NANOSECONDS);
+    }
+
+    /** Waits until all that was logged is written, but at most for {@link #FLUSH_TIMEOUT}. */
+    public static void flush() {
+        flushed(FLUSH_TIMEOUT).join();
     }
 
     /** From now on standard error gets one JSON object per line. */

@@ -139,7 +139,8 @@ class IdentityProcessesTest {
 
         assertThat(second.exitStatus()).isEqualTo(1);
         assertThat(second.errors()).contains("node n2 is already running");
-        assertThat(one.errors()).contains("node n2 is already running");
+        ProcessCluster.await(
+                "n1 has logged it", () -> one.errors().contains("node n2 is already running"));
         assertThat(put(1, "k", "v", Map.of("Coterie-W", "all")).status()).isEqualTo(204);
     }
 

@@ -1,0 +1,67 @@
+package coterie.telemetry;
+
+import static coterie.telemetry.BackgroundAppender.MAX_QUEUED_LINES;
+import static coterie.telemetry.BackgroundAppender.RESERVED_LINES;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.util.LogbackMDCAdapter;
+import ch.qos.logback.core.AppenderBase;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class BackgroundAppenderTest {
+
+    private static final class BlockedOutput extends AppenderBase<ILoggingEvent> {
+        final CompletableFuture<Boolean> blocked = new CompletableFuture<>();
+        final CompletableFuture<Boolean> released = new CompletableFuture<>();
+        final List<String> lines = new ArrayList<>();
+
+        @Override
+        protected void append(ILoggingEvent line) {
+            blocked.complete(true);
+            released.join();
+            lines.add(line.getFormattedMessage());
+        }
+    }
+
+    @Test
+    void aFullQueueKeepsRoomForImportantLinesAndReportsWhatItDropped() {
+        LoggerContext context = new LoggerContext();
+        context.setMDCAdapter(new LogbackMDCAdapter());
+        BlockedOutput output = new BlockedOutput();
+        output.start();
+        BackgroundAppender appender = BackgroundAppender.around(output, context);
+        Logger log = context.getLogger(Logger.ROOT_LOGGER_NAME);
+        log.addAppender(appender);
+        log.info("first");
+        output.blocked.join();
+
+        for (int i = 0; i < MAX_QUEUED_LINES; i++) {
+            log.info("info");
+        }
+        context.getLogger(Logging.AUDIT).info("audit");
+        for (int i = 0; i < RESERVED_LINES; i++) {
+            log.warn("warning");
+        }
+        var flushed = appender.flushed();
+        assertThat(flushed).isNotDone();
+        output.released.complete(true);
+        flushed.join();
+
+        assertThat(output.lines)
+                .hasSize(MAX_QUEUED_LINES + 2)
+                .containsOnlyOnce(
+                        "audit",
+                        (RESERVED_LINES + 1)
+                                + " log lines were dropped because the output was too slow")
+                .endsWith("warning");
+        appender.stop();
+    }
+}
