@@ -59,7 +59,8 @@ public final class ProtocolCommand implements Subcommand {
             names = "--output",
             paramLabel = "FILE",
             description =
-                    "Also write the chart to FILE.svg or FILE.json; may be repeated. With -, print the JSON instead of the text.")
+                    "Also write the chart to FILE.svg or FILE.json; may be repeated. With -,"
+                            + " print the JSON instead of the text.")
     private List<Path> outputs = List.of();
 
     @Option(names = "--list", description = "List all protocols and their scenarios.")

@@ -47,7 +47,8 @@ public final class ProtocolsCommand implements Callable<Integer> {
             paramLabel = "FILE",
             description =
                     "Also replace the tables in this page, which must have the markers of docs/protocols.md."
-                            + " With -, read the page from standard input and print the new page instead of the tables.")
+                            + " With -, read the page from standard input and print the new page"
+                            + " instead of the tables.")
     private @Nullable Path page;
 
     /** Made by the command line. */
