@@ -15,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Map;
+import org.apache.commons.compress.compressors.gzip.GzipCompressorInputStream;
 import org.jspecify.annotations.Nullable;
 import org.mozilla.universalchardet.UniversalDetector;
 
@@ -82,10 +83,10 @@ final class FileText {
      */
     FileText(InputStream file, long mostBytes) throws IOException {
         this.mostBytes = mostBytes;
-        InputStream plain = new BufferedInputStream(file, CHUNK_BYTES);
+        BufferedInputStream plain = new BufferedInputStream(file, CHUNK_BYTES);
         byte[] start = start(plain);
-        if (PackedFile.begins(start)) {
-            plain = new BufferedInputStream(new PackedFile(plain), CHUNK_BYTES);
+        if (GzipCompressorInputStream.matches(start, start.length)) {
+            plain = new BufferedInputStream(new GzipMembers(plain), CHUNK_BYTES);
             start = start(plain);
         }
         String other = OTHER_FILES.get(HexFormat.of().formatHex(start));

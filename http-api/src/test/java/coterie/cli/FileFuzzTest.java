@@ -8,6 +8,7 @@ import coterie.config.InvalidSettingException;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
 import coterie.ring.property.Fuzz;
+import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.CharConversionException;
@@ -88,7 +89,9 @@ class FileFuzzTest {
         Fuzz.bytes(
                 _ -> members.toByteArray(),
                 bytes -> {
-                    try (PackedFile packed = new PackedFile(new ByteArrayInputStream(bytes))) {
+                    try (var packed =
+                            new GzipMembers(
+                                    new BufferedInputStream(new ByteArrayInputStream(bytes)))) {
                         packed.transferTo(OutputStream.nullOutputStream());
                     }
                 },

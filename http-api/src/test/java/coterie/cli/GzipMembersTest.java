@@ -17,7 +17,7 @@ import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 
 /** Records of gzip files that have several members, as those of cat, pigz and bgzip do. */
-class PackedFileTest {
+class GzipMembersTest {
 
     private static final String FIRST = "{\"id\":1}\n{\"id\":2}\n";
     private static final String SECOND = "{\"id\":3}\n";
@@ -51,7 +51,7 @@ class PackedFileTest {
     private static byte[] packedWithEverything(String text) {
         byte[] plain = text.getBytes(StandardCharsets.UTF_8);
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        bytes.writeBytes(new byte[] {0x1f, (byte) 0x8b, 8, 0x1f, 1, 2, 3, 4, 0, 3});
+        bytes.writeBytes(new byte[] {0x1f, (byte) 0x8b, 8, 0x1f, 1, 2, 3, 4, 0, 19});
         bytes.writeBytes(new byte[] {6, 0, 'B', 'C', 2, 0, 7, 7});
         bytes.writeBytes("a name\0a comment\0??".getBytes(StandardCharsets.US_ASCII));
         Deflater deflater = new Deflater(9, true);
@@ -121,5 +121,7 @@ class PackedFileTest {
         byte[] damaged = first.clone();
         damaged[first.length - 5] ^= 1;
         assertThatThrownBy(() -> records(damaged)).hasMessageContaining("its checksum is wrong");
+        assertThatThrownBy(() -> records(Arrays.copyOf(first, first.length - 8)))
+                .hasMessageStartingWith("line 3, column 1: the gzip file ends inside");
     }
 }
