@@ -27,29 +27,13 @@ public final class Quantities {
 
     private Quantities() {}
 
-    /** The size as {@link #bytes} reads it, in the largest unit that leaves no rest. */
-    static String sizeText(long bytes) {
-        return text(bytes, SIZES);
-    }
-
-    /** The time as {@link #time} reads it, likewise. */
+    /** The time as {@link #time} reads it, in the largest unit that leaves no remainder. */
     public static String timeText(long millis) {
-        Map<String, Long> units = new TreeMap<>();
-        TIMES.forEach((name, time) -> units.put(name, time.toMillis()));
-        return text(millis, units);
-    }
-
-    private static String text(long quantity, Map<String, Long> units) {
-        String name = "";
-        long size = 1;
-        for (Map.Entry<String, Long> unit : units.entrySet()) {
-            boolean isLarger = unit.getValue() > size || name.isEmpty();
-            if (quantity > 0 && isLarger && quantity % unit.getValue() == 0) {
-                name = unit.getKey();
-                size = unit.getValue();
-            }
-        }
-        return quantity / size + name;
+        return TIMES.entrySet().stream()
+                .filter(unit -> millis > 0 && millis % unit.getValue().toMillis() == 0)
+                .max(Map.Entry.comparingByValue())
+                .map(unit -> millis / unit.getValue().toMillis() + unit.getKey())
+                .orElse(Long.toString(millis));
     }
 
     /**

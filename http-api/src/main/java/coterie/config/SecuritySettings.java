@@ -36,9 +36,7 @@ public record SecuritySettings(
                 tls(values),
                 Objects.requireNonNullElse(
                         values.file(Setting.SECRET_FILE, Secrets::read), Secrets.NONE),
-                PeerGuard.Rollout.valueOf(
-                        values.word(Setting.ROLLOUT, "accept", "prefer", "require")
-                                .toUpperCase(Locale.ROOT)),
+                PeerGuard.Rollout.valueOf(values.word(Setting.ROLLOUT).toUpperCase(Locale.ROOT)),
                 Objects.requireNonNullElse(
                         values.file(Setting.ROOT_TOKEN_FILE, Secrets::read), Secrets.NONE),
                 values.isTrue(Setting.LOCAL_HOSTS),
@@ -46,7 +44,7 @@ public record SecuritySettings(
     }
 
     private static Certificates.@Nullable Source tls(SettingValues values) {
-        boolean allowsOlder = values.word(Setting.TLS_MIN_VERSION, "1.3", "1.2").equals("1.2");
+        boolean allowsOlder = values.word(Setting.TLS_MIN_VERSION).equals("1.2");
         List<Setting> needed = List.of(Setting.TLS_CERT, Setting.TLS_KEY, Setting.TLS_CA);
         if (Stream.of(Setting.TLS_CLIENT_CA, Setting.TLS_HTTP_CERT, Setting.TLS_HTTP_KEY)
                         .anyMatch(values.sources()::has)

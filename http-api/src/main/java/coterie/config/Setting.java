@@ -1,240 +1,277 @@
 package coterie.config;
 
+import coterie.replication.api.ListRequest;
+import coterie.ring.Member;
+import coterie.ring.Partitioner;
+import coterie.storage.ShardMap;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Every setting there is: its name in files and flags, its default, and what it means. */
+/**
+ * Every setting there is: its name in files and flags, its default, its range, and what it means.
+ */
 public enum Setting {
-    ID("id", Topic.NODE, null, "the id of this node: 1 to 32 of a-z, 0-9 and -"),
-    DATA("data", Topic.NODE, null, "the data directory of this node"),
+    ID("id", Topic.NODE, Range.NODE_ID, "the id of this node: 1 to 32 of a-z, 0-9 and -"),
+    DATA("data", Topic.NODE, Range.words("a directory"), "the data directory of this node"),
     HTTP(
             "http",
             Topic.NODE,
-            "127.0.0.1:8101",
+            Range.ADDRESS.withDefault("127.0.0.1:8101"),
             "the HOST:PORT for clients; port 0 picks a free port"),
     PEER(
             "peer",
             Topic.NODE,
-            null,
+            Range.ADDRESS,
             "the HOST:PORT for other nodes (default: this node's address in cluster)"),
     CLUSTER(
             "cluster",
             Topic.MEMBERSHIP,
-            null,
+            Range.words("`ID=HOST:PORT,…`"),
             "the peer addresses of all initial members: n1=HOST:PORT,n2=HOST:PORT,…"),
     JOIN(
             "join",
             Topic.MEMBERSHIP,
-            null,
+            Range.ADDRESS,
             "the peer address of any member of a running cluster to join"),
-    STANDBY("standby", Topic.MEMBERSHIP, "false", "whether to join without partitions"),
+    STANDBY("standby", Topic.MEMBERSHIP, Range.OFF, "whether to join without partitions"),
     REPLACE(
             "replace",
             Topic.MEMBERSHIP,
-            null,
+            Range.NODE_ID,
             "the id of the member whose partitions this node takes over when it joins"),
     ZONE(
             "zone",
             Topic.NODE,
-            "default",
+            Range.words("1 to " + Member.MAX_ZONE_LENGTH + " characters").withDefault("default"),
             "the rack or site of this node; replicas are spread across zones"),
-    ADVERTISE_HTTP("advertise-http", Topic.NODE, null, "the HOST:PORT to announce instead of http"),
-    ADVERTISE_PEER("advertise-peer", Topic.NODE, null, "the HOST:PORT to announce instead of peer"),
+    ADVERTISE_HTTP(
+            "advertise-http",
+            Topic.NODE,
+            Range.ADDRESS,
+            "the HOST:PORT to announce instead of http"),
+    ADVERTISE_PEER(
+            "advertise-peer",
+            Topic.NODE,
+            Range.ADDRESS,
+            "the HOST:PORT to announce instead of peer"),
     PARTITIONS(
             "partitions",
             Topic.MEMBERSHIP,
-            "64",
+            Range.powersOfTwo(Partitioner.MAX_PARTITIONS).withDefault("64"),
             "the number of partitions: a power of two up to 4096, fixed at bootstrap"),
     STORAGE_DURABILITY(
             "storage.durability",
             Topic.STORAGE,
-            "sync",
+            Range.oneOf("sync", "async").withDefault("sync"),
             "sync: writes are on disk before they are acknowledged; async: within"
                     + " storage.sync-interval"),
     STORAGE_SYNC_INTERVAL(
             "storage.sync-interval",
             Topic.STORAGE,
-            "200ms",
+            Range.times("1ms").withDefault("200ms"),
             "the time between syncs when storage.durability is async"),
     STORAGE_SHARDS(
             "storage.shards",
             Topic.STORAGE,
-            null,
+            Range.numbers(1, ShardMap.MAX_SHARDS),
             "the number of storage shards, fixed when the data directory is created (default: cores"
                     + " minus one, at most 16)"),
     STORAGE_RESERVE(
             "storage.reserve",
             Topic.STORAGE,
-            "16MiB",
+            Range.sizes("0", "1TiB").withDefault("16MiB"),
             "the disk space that each shard reserves, so that deletes work when the disk is full"),
     LIMITS_VALUE_BYTES(
-            "limits.value-bytes", Topic.LIMITS, "1MiB", "the maximum size of a value, up to 64MiB"),
+            "limits.value-bytes",
+            Topic.LIMITS,
+            Range.sizes("1B", "64MiB").withDefault("1MiB"),
+            "the maximum size of a value, up to 64MiB"),
     LIMITS_SIBLINGS(
-            "limits.siblings", Topic.LIMITS, "100", "the maximum number of siblings of a key"),
+            "limits.siblings",
+            Topic.LIMITS,
+            Range.numbers(1, 10_000).withDefault("100"),
+            "the maximum number of siblings of a key"),
     IDLE_TIMEOUT(
             "connections.idle-timeout",
             Topic.LIMITS,
-            "2m",
+            // A request may take 60 s, and its connection is silent meanwhile.
+            Range.times("61s", "1d").withDefault("2m"),
             "how long a client connection may be idle before it is closed, from 61s to 24h"),
     SLOW_TIMEOUT(
             "connections.slow-timeout",
             Topic.LIMITS,
-            "30s",
+            Range.times("1s", "1h").withDefault("30s"),
             "the timeout for a request's headers, and for each 4 KiB of its body"),
     LIMITS_CONNECTIONS(
             "limits.connections",
             Topic.LIMITS,
-            "16384",
+            Range.numbers(1, 1_000_000).withDefault("16384"),
             "the maximum number of client connections"),
     LIMITS_REQUESTS(
-            "limits.requests", Topic.LIMITS, "16384", "the maximum number of requests in flight"),
+            "limits.requests",
+            Topic.LIMITS,
+            Range.numbers(1, 1_000_000).withDefault("16384"),
+            "the maximum number of requests in flight"),
     LIMITS_BYTES(
             "limits.bytes",
             Topic.LIMITS,
-            "auto",
+            Range.atLeast(1 << 20, "`auto`, or at least `1MiB`").withDefault("auto"),
             "the maximum bytes in flight, separately for headers, bodies, records and responses;"
                     + " auto is a quarter of the heap"),
     LIMITS_CLIENT_PERCENT(
             "limits.client-percent",
             Topic.LIMITS,
-            "75",
+            Range.numbers(1, 100).withDefault("75"),
             "the percentage of the connection, request and byte limits that one client address may"
                     + " use"),
     LIMITS_LISTING_KEYS(
             "limits.listing-keys",
             Topic.LIMITS,
-            "10000",
+            Range.numbers(1, ListRequest.MAX_LIMIT).withDefault("10000"),
             "the maximum number of keys in a page of a listing"),
     PROBE_INTERVAL(
             "failure-detector.probe-interval",
             Topic.FAILURES,
-            "1s",
+            Range.times("10ms").withDefault("1s"),
             "the time between failure detector probes"),
     HINTS_ENABLED(
             "hints.enabled",
             Topic.REPAIR,
-            "true",
+            Range.ON,
             "whether to use hinted handoff for writes to unreachable members"),
     HINTS_MAX_AGE(
             "hints.max-age",
             Topic.REPAIR,
-            "3h",
+            Range.times("1s").withDefault("3h"),
             "how long to keep a hint that did not count towards W"),
     HINTS_MAX_BYTES(
             "hints.max-bytes",
             Topic.REPAIR,
-            "1GiB",
+            Range.atLeast(1, "at least `1B`").withDefault("1GiB"),
             "the maximum size of the hints for one member"),
     ANTI_ENTROPY_ENABLED(
             "anti-entropy.enabled",
             Topic.REPAIR,
-            "true",
+            Range.ON,
             "whether to run periodic anti-entropy repair"),
     ANTI_ENTROPY_INTERVAL(
             "anti-entropy.interval",
             Topic.REPAIR,
-            "10m",
+            Range.times("1s").withDefault("10m"),
             "the time between the starts of two anti-entropy rounds"),
     TOMBSTONES_MIN_AGE(
             "tombstones.min-age",
             Topic.REPAIR,
-            "4h",
+            Range.atLeast(1_000, "above `hints.max-age`").withDefault("4h"),
             "the minimum age at which a tombstone is purged; must exceed hints.max-age"),
     RING_LEASE(
             "ring.lease",
             Topic.FAILURES,
-            "10s",
+            Range.times("1s").withDefault("10s"),
             "how long an isolated member continues to serve strict requests; "
                     + "the value of the metadata leader applies to the whole cluster"),
     CONSENSUS_VOTERS(
             "consensus.voters",
             Topic.MEMBERSHIP,
-            "5",
+            Range.GROUP_SIZE.withDefault("5"),
             "the maximum number of members that vote in the metadata log: 3, 5 or 7"),
     STRONG_COPIES(
             "strong.copies",
             Topic.MEMBERSHIP,
-            "3",
+            Range.GROUP_SIZE.withDefault("3"),
             "the number of replicas of each strong key: 3, 5 or 7, fixed at bootstrap"),
     BACKGROUND_BUDGET(
             "background.budget",
             Topic.REPAIR,
-            "auto",
+            Range.atLeast(1, "`auto`, or at least `1B` per second").withDefault("auto"),
             "bytes per second for repair; auto uses the capacity that clients leave"),
     TLS_CERT(
             "tls.cert",
             Topic.SECURITY,
-            null,
+            Range.PEM_FILE,
             "this node's certificate chain; enables HTTPS, and mutual TLS between nodes"),
-    TLS_KEY("tls.key", Topic.SECURITY, null, "the private key of that certificate"),
+    TLS_KEY("tls.key", Topic.SECURITY, Range.PEM_FILE, "the private key of that certificate"),
     TLS_CA(
             "tls.ca",
             Topic.SECURITY,
-            null,
+            Range.PEM_FILE,
             "the CAs that sign this cluster's nodes and nothing else"),
     TLS_HTTP_CERT(
             "tls.http-cert",
             Topic.SECURITY,
-            null,
+            Range.PEM_FILE,
             "a separate certificate chain for the client port (default: tls.cert)"),
-    TLS_HTTP_KEY("tls.http-key", Topic.SECURITY, null, "the private key of tls.http-cert"),
-    TLS_CLIENT_CA("tls.client-ca", Topic.SECURITY, null, "the CAs that sign client certificates"),
-    TLS_MIN_VERSION("tls.min-version", Topic.SECURITY, "1.3", "the minimum TLS version"),
+    TLS_HTTP_KEY(
+            "tls.http-key", Topic.SECURITY, Range.PEM_FILE, "the private key of tls.http-cert"),
+    TLS_CLIENT_CA(
+            "tls.client-ca",
+            Topic.SECURITY,
+            Range.PEM_FILE,
+            "the CAs that sign client certificates"),
+    TLS_MIN_VERSION(
+            "tls.min-version",
+            Topic.SECURITY,
+            Range.oneOf("1.3", "1.2").withDefault("1.3"),
+            "the minimum TLS version"),
     SECRET_FILE(
             "secret-file",
             Topic.SECURITY,
-            null,
+            Range.SECRET_FILE,
             "the shared secret that authenticates nodes without TLS; additional lines are also"
                     + " accepted"),
     ROLLOUT(
             "rollout",
             Topic.SECURITY,
-            "require",
+            Range.oneOf("accept", "prefer", "require").withDefault("require"),
             "the stage of enabling TLS or a secret in a running cluster: accept, then prefer, then"
                     + " require"),
     ROOT_TOKEN_FILE(
             "root-token-file",
             Topic.SECURITY,
-            null,
+            Range.SECRET_FILE,
             "an access token with the admin role on this node; with it, the node always requires"
                     + " authentication"),
     LOCAL_HOSTS(
             "connections.local-hosts-only",
             Topic.SECURITY,
-            "false",
+            Range.OFF,
             "whether to reject public names in the Host header, against DNS rebinding; true for"
                     + " dev"),
     INSECURE(
             "insecure",
             Topic.SECURITY,
-            "false",
+            Range.OFF,
             "whether to listen beyond loopback with neither TLS nor a secret"),
     LOG_LEVEL(
             "log.level",
             Topic.OPERATION,
-            "info",
+            Range.oneOf("error", "warn", "info", "debug").withDefault("info"),
             "the minimum log level; debug logs every request"),
-    LOG_FORMAT("log.format", Topic.OPERATION, "text", "plain text, or one JSON object per line"),
+    LOG_FORMAT(
+            "log.format",
+            Topic.OPERATION,
+            Range.oneOf("text", "json").withDefault("text"),
+            "plain text, or one JSON object per line"),
     LOG_AUDIT_FILE(
             "log.audit-file",
             Topic.OPERATION,
-            null,
+            Range.words("a file"),
             "a file for the audit log, in addition to standard error; rotated daily and kept for"
                     + " 400 days"),
     TRACES_ENDPOINT(
             "traces.endpoint",
             Topic.OPERATION,
-            null,
+            Range.words("a URL"),
             "the OTLP/HTTP endpoint for traces, such as http://127.0.0.1:4318/v1/traces"),
     TRACES_PERCENT(
             "traces.percent",
             Topic.OPERATION,
-            "1",
+            Range.numbers(0, 100).withDefault("1"),
             "the percentage of requests without a traceparent that are traced"),
     UPGRADE_HOLD(
             "upgrade.hold",
             Topic.OPERATION,
-            "false",
+            Range.OFF,
             "whether to keep an upgrade from becoming final, so that it can be rolled back");
 
     /** What settings are about. Help lists them by it. */
@@ -264,13 +301,16 @@ public enum Setting {
 
     private final String key;
     private final Topic topic;
-    private final @Nullable String standard;
+
+    @SuppressWarnings("ImmutableEnumChecker") // its list and its predicate never change
+    private final Range range;
+
     private final String meaning;
 
-    Setting(String key, Topic topic, @Nullable String standard, String meaning) {
+    Setting(String key, Topic topic, Range range, String meaning) {
         this.key = key;
         this.topic = topic;
-        this.standard = standard;
+        this.range = range;
         this.meaning = meaning;
     }
 
@@ -286,7 +326,12 @@ public enum Setting {
 
     /** The value where nobody sets it, or null where there is none or it depends. */
     public @Nullable String standard() {
-        return standard;
+        return range.standard();
+    }
+
+    /** The allowed values. */
+    Range range() {
+        return range;
     }
 
     /** What it means, in a line. */
@@ -312,7 +357,7 @@ public enum Setting {
 
     /** Whether it is true or false, so that its flag needs no value. */
     public boolean isSwitch() {
-        return "true".equals(standard) || "false".equals(standard);
+        return range.equals(Range.ON) || range.equals(Range.OFF);
     }
 
     /** Whether any word may be its value, and means itself: a name, a folder, an address. */

@@ -7,7 +7,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
-import java.util.function.LongPredicate;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -30,8 +29,9 @@ record SettingValues(SettingSources sources) {
         return Objects.requireNonNull(sources.text(setting));
     }
 
-    String word(Setting setting, String... allowed) {
-        if (List.of(allowed).contains(text(setting))) {
+    String word(Setting setting) {
+        List<String> allowed = setting.range().choices();
+        if (allowed.contains(text(setting))) {
             return text(setting);
         }
         refuse(setting, "is neither " + String.join(" nor ", allowed));
@@ -39,20 +39,15 @@ record SettingValues(SettingSources sources) {
     }
 
     boolean isTrue(Setting setting) {
-        return word(setting, "true", "false").equals("true");
+        return word(setting).equals("true");
     }
 
     int number(Setting setting) {
-        return number(setting, _ -> true);
-    }
-
-    /** A number for which more must hold than its bounds. */
-    int number(Setting setting, LongPredicate rule) {
-        return (int) quantity(setting, text -> Integer.parseInt(text.strip()), rule);
+        return (int) quantity(setting, text -> Integer.parseInt(text.strip()));
     }
 
     long bytes(Setting setting) {
-        return quantity(setting, Quantities::bytes, _ -> true);
+        return quantity(setting, Quantities::bytes);
     }
 
     /** Empty for {@code auto}. */
@@ -63,16 +58,17 @@ record SettingValues(SettingSources sources) {
     }
 
     Duration time(Setting setting) {
-        return Duration.ofMillis(
-                quantity(setting, text -> Quantities.time(text).toMillis(), _ -> true));
+        return Duration.ofMillis(quantity(setting, Range::millis));
     }
 
-    private long quantity(Setting setting, ToLongFunction<String> parser, LongPredicate rule) {
-        Range range = Range.of(setting);
+    private long quantity(Setting setting, ToLongFunction<String> parser) {
+        Range range = setting.range();
         String outside = "is out of range: it must be " + range.plain();
         try {
             long quantity = parser.applyAsLong(text(setting));
-            if (quantity >= range.least() && quantity <= range.most() && rule.test(quantity)) {
+            if (quantity >= range.least()
+                    && quantity <= range.most()
+                    && range.rule().test(quantity)) {
                 return quantity;
             }
             refuse(setting, outside);

@@ -131,7 +131,7 @@ public record Settings(
         }
         int valueBytes = (int) values.bytes(Setting.LIMITS_VALUE_BYTES);
         return new Settings(
-                values.number(Setting.PARTITIONS, count -> Long.bitCount(count) == 1),
+                values.number(Setting.PARTITIONS),
                 storage(values),
                 new Limits(valueBytes, values.number(Setting.LIMITS_SIBLINGS)),
                 ClientLimits.read(values, valueBytes),
@@ -142,8 +142,8 @@ public record Settings(
                         values.time(Setting.ANTI_ENTROPY_INTERVAL)),
                 tombstones,
                 values.time(Setting.RING_LEASE),
-                values.number(Setting.CONSENSUS_VOTERS, count -> count % 2 == 1),
-                values.number(Setting.STRONG_COPIES, count -> count % 2 == 1),
+                values.number(Setting.CONSENSUS_VOTERS),
+                values.number(Setting.STRONG_COPIES),
                 values.bytesOrAuto(Setting.BACKGROUND_BUDGET),
                 SecuritySettings.read(values),
                 TelemetrySettings.read(values),
@@ -152,7 +152,7 @@ public record Settings(
 
     private static Storage storage(SettingValues values) {
         return new Storage(
-                values.word(Setting.STORAGE_DURABILITY, "sync", "async").equals("sync")
+                values.word(Setting.STORAGE_DURABILITY).equals("sync")
                         ? Durability.SYNC
                         : Durability.ASYNC,
                 values.time(Setting.STORAGE_SYNC_INTERVAL),

@@ -85,9 +85,7 @@ final class SettingsFile {
         if (text == null) {
             sources.note(
                     new InvalidSettingException(
-                            place
-                                    + " has no single value: it must be "
-                                    + Range.of(setting).plain()));
+                            place + " has no single value: it must be " + setting.range().plain()));
             return;
         }
         if (SHELL_SYNTAX.matcher(text).find()) {

@@ -28,8 +28,8 @@ public record TelemetrySettings(
                     "is not an http:// or https:// URL with a host, port and path");
         }
         return new TelemetrySettings(
-                values.word(Setting.LOG_LEVEL, "error", "warn", "info", "debug"),
-                values.word(Setting.LOG_FORMAT, "text", "json").equals("json"),
+                values.word(Setting.LOG_LEVEL),
+                values.word(Setting.LOG_FORMAT).equals("json"),
                 values.path(Setting.LOG_AUDIT_FILE),
                 traces,
                 values.number(Setting.TRACES_PERCENT),

@@ -33,7 +33,7 @@ class ConfigurationPageTest {
                         row(
                                 "`" + setting.key() + "`",
                                 standard == null ? "" : "`" + standard + "`",
-                                Range.of(setting).text(),
+                                setting.range().text(),
                                 setting.meaning()));
             }
         }
@@ -63,7 +63,7 @@ class ConfigurationPageTest {
     @ParameterizedTest
     @EnumSource(Setting.class)
     void aQuantityIsHeldToItsRange(Setting setting) {
-        Range range = Range.of(setting);
+        Range range = setting.range();
         if (range.most() == 0) {
             return; // it is no quantity
         }
@@ -84,9 +84,8 @@ class ConfigurationPageTest {
     }
 
     @Test
-    void quantitiesAreWrittenInTheirLargestUnit() {
-        assertThat(Arrays.asList(0L, 1L, 1536L, 64L << 20).stream().map(Quantities::sizeText))
-                .containsExactly("0", "1B", "1536B", "64MiB");
+    void timesAreWrittenInTheirLargestUnit() {
+
         assertThat(Arrays.asList(10L, 61_000L, 86_400_000L).stream().map(Quantities::timeText))
                 .containsExactly("10ms", "61s", "1d");
     }
