@@ -8,8 +8,8 @@ import coterie.replication.cluster.ClusterView;
 import coterie.security.Secrets;
 import coterie.security.TokenRotation;
 import coterie.security.Tokens;
+import coterie.telemetry.Meters;
 import io.micrometer.core.instrument.Counter;
-import io.micrometer.core.instrument.MeterRegistry;
 import io.vertx.core.Vertx;
 import io.vertx.core.WorkerExecutor;
 import io.vertx.core.http.HttpHeaders;
@@ -55,16 +55,16 @@ final class Authentication {
     private final Cache<String, Integer> failures = byAddress(Duration.ofMinutes(1));
     private final Cache<String, Boolean> justGuessed = byAddress(BETWEEN_GUESSES);
 
-    Authentication(Vertx vertx, ClusterView cluster, Secrets rootTokens, MeterRegistry registry) {
+    Authentication(Vertx vertx, ClusterView cluster, Secrets rootTokens, Meters meters) {
         this.cluster = cluster;
         this.rootTokens = rootTokens;
         // One thread, so that guesses never take more than a core; the limit of requests bounds its
         // queue.
         this.hashing = vertx.createSharedWorkerExecutor("bcrypt", 1);
         this.refusals =
-                Counter.builder("coterie.http.wrong.tokens")
-                        .description("Requests with an invalid or revoked access token")
-                        .register(registry);
+                meters.counter(
+                        "coterie.http.wrong.tokens",
+                        "Requests with an invalid or revoked access token");
     }
 
     private static <V> Cache<String, V> byAddress(Duration memory) {

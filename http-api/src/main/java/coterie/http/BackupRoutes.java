@@ -1,7 +1,6 @@
 package coterie.http;
 
-import io.micrometer.core.instrument.Gauge;
-import io.micrometer.core.instrument.MeterRegistry;
+import coterie.telemetry.Meters;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerResponse;
@@ -26,11 +25,12 @@ final class BackupRoutes {
     private final Semaphore turn = new Semaphore(1);
     private final AtomicLong lastSeconds = new AtomicLong();
 
-    BackupRoutes(BackupSource source, MeterRegistry registry) {
+    BackupRoutes(BackupSource source, Meters meters) {
         this.source = source;
-        Gauge.builder("coterie.backup.last.timestamp.seconds", lastSeconds, AtomicLong::get)
-                .description("When the last complete backup was sent; 0 if none since startup")
-                .register(registry);
+        meters.gauge(
+                "coterie.backup.last.timestamp.seconds",
+                "When the last complete backup was sent; 0 if none since startup",
+                lastSeconds::get);
     }
 
     void horizon(HttpExchange exchange) {

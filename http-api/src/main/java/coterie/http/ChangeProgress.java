@@ -5,16 +5,15 @@ import coterie.replication.message.TransferStatus;
 import coterie.ring.MemberState;
 import coterie.ring.Membership;
 import coterie.ring.Undertaking;
-import io.micrometer.core.instrument.Gauge;
-import io.micrometer.core.instrument.MeterRegistry;
+import coterie.telemetry.Meters;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import java.util.function.ToDoubleFunction;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -118,69 +117,52 @@ final class ChangeProgress {
     }
 
     /** Shows it as metrics. */
-    void show(MeterRegistry registry) {
-        gauge(
-                registry,
+    void show(Meters meters) {
+        meters.gauge(
                 "coterie.epoch",
                 "The epoch of the ring that this node uses",
-                view -> view.topology().epoch().value());
-        gauge(
-                registry,
+                () -> cluster.topology().epoch().value());
+        meters.gauge(
                 "coterie.change.under.way",
                 "1 while the ring changes",
-                view -> view.agreed().membership().undertaking() == null ? 0 : 1);
-        gauge(
-                registry,
+                () -> cluster.agreed().membership().undertaking() == null ? 0 : 1);
+        meters.gauge(
                 "coterie.change.copies.left",
                 "Replicas in the cluster that remain to be copied and verified",
-                _ -> ofStep(StepProgress::copiesLeft));
-        gauge(
-                registry,
+                () -> ofStep(StepProgress::copiesLeft));
+        meters.gauge(
                 "coterie.change.waits.for",
                 "Unreachable members that block the ring change",
-                _ -> ofStep(step -> waitsFor(step).size()));
-        gauge(
-                registry,
+                () -> ofStep(step -> waitsFor(step).size()));
+        meters.gauge(
                 "coterie.change.handovers.left",
                 "Partitions that remain to be handed over",
-                _ -> told().handoversLeft());
-        gauge(
-                registry,
+                () -> told().handoversLeft());
+        meters.gauge(
                 "coterie.change.drops.left",
                 "Partitions that former replicas have yet to delete",
-                _ -> told().dropsLeft());
-        gauge(
-                registry,
+                () -> told().dropsLeft());
+        meters.gauge(
                 "coterie.change.keys",
                 "Keys copied since the change began",
-                _ -> told().keysDone());
-        gauge(
-                registry,
+                () -> told().keysDone());
+        meters.gauge(
                 "coterie.change.bytes",
                 "Bytes copied since the change began",
-                _ -> told().bytesDone());
-        gauge(
-                registry,
+                () -> told().bytesDone());
+        meters.gauge(
                 "coterie.transfers.running",
                 "Partitions that are being copied now",
-                _ -> told().running().size());
+                () -> told().running().size());
         for (MemberState state : MemberState.values()) {
-            Gauge.builder("coterie.members", cluster, view -> count(view, state))
-                    .description("Members, by state")
-                    .tag("state", state.name().toLowerCase(Locale.ROOT))
-                    .register(registry);
+            meters.gauge(
+                    "coterie.members",
+                    "Members, by state",
+                    () ->
+                            Collections.frequency(
+                                    cluster.agreed().membership().states().values(), state),
+                    "state",
+                    state.name().toLowerCase(Locale.ROOT));
         }
-    }
-
-    private static double count(ClusterView view, MemberState state) {
-        return view.agreed().membership().states().values().stream().filter(state::equals).count();
-    }
-
-    private void gauge(
-            MeterRegistry registry,
-            String name,
-            String description,
-            ToDoubleFunction<ClusterView> value) {
-        Gauge.builder(name, cluster, value).description(description).register(registry);
     }
 }

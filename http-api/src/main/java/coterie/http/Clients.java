@@ -1,9 +1,8 @@
 package coterie.http;
 
 import coterie.config.ClientLimits;
+import coterie.telemetry.Meters;
 import io.micrometer.core.instrument.Counter;
-import io.micrometer.core.instrument.Gauge;
-import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.Channel;
 import java.net.InetSocketAddress;
 import java.util.Map;
@@ -41,7 +40,7 @@ final class Clients {
     /**
      * @param valueBytes for which there is room whatever the limits say
      */
-    Clients(ClientLimits limits, int valueBytes, MeterRegistry registry) {
+    Clients(ClientLimits limits, int valueBytes, Meters meters) {
         this.limits = limits;
         this.valueBytes = valueBytes;
         this.all =
@@ -51,22 +50,15 @@ final class Clients {
                         new Allowance("request header bytes", limits.bytes()),
                         new Allowance("request body bytes", Math.max(valueBytes, limits.bytes())),
                         new Allowance("response bytes", limits.bytes()));
-        Gauge.builder("coterie.http.connections", all.connections(), Allowance::used)
-                .description("Client connections")
-                .register(registry);
-        Gauge.builder(
-                        "coterie.http.held.bytes",
-                        all,
-                        held ->
-                                held.heads().used()
-                                        + held.bytesIn().used()
-                                        + held.bytesOut().used())
-                .description("Bytes of requests and responses in flight")
-                .register(registry);
+        meters.gauge("coterie.http.connections", "Client connections", all.connections()::used);
+        meters.gauge(
+                "coterie.http.held.bytes",
+                "Bytes of requests and responses in flight",
+                () -> all.heads().used() + all.bytesIn().used() + all.bytesOut().used());
         this.cutOff =
-                Counter.builder("coterie.http.cut.off")
-                        .description("Connections closed for being too many or too slow")
-                        .register(registry);
+                meters.counter(
+                        "coterie.http.cut.off",
+                        "Connections closed for being too many or too slow");
     }
 
     /** A connection counts from the first time that it is asked for until it is closed. */

@@ -3,7 +3,7 @@ package coterie.http;
 import coterie.replication.cluster.ClusterView;
 import coterie.ring.NodeId;
 import coterie.storage.HintCount;
-import io.micrometer.core.instrument.MeterRegistry;
+import coterie.telemetry.Meters;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import java.util.ArrayList;
@@ -24,20 +24,15 @@ final class HintGauges {
     private final MultiGauge bytes;
     private final MultiGauge ages;
 
-    HintGauges(ClusterView cluster, RepairStatus status, MeterRegistry registry) {
+    HintGauges(ClusterView cluster, RepairStatus status, Meters meters) {
         this.cluster = cluster;
         this.status = status;
-        this.hints = gauge(registry, "coterie.hints", "Hints held, by target");
-        this.bytes = gauge(registry, "coterie.hints.bytes", "Bytes of hints, by target");
+        this.hints = meters.multiGauge("coterie.hints", "Hints held, by target");
+        this.bytes = meters.multiGauge("coterie.hints.bytes", "Bytes of hints, by target");
         this.ages =
-                gauge(
-                        registry,
+                meters.multiGauge(
                         "coterie.hints.oldest.age.seconds",
                         "The age of the oldest hint, by target");
-    }
-
-    private static MultiGauge gauge(MeterRegistry registry, String name, String description) {
-        return MultiGauge.builder(name).description(description).register(registry);
     }
 
     /** Shows what is so now, until the next time. */

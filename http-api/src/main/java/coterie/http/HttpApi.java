@@ -9,6 +9,7 @@ import coterie.replication.api.StrongKeys;
 import coterie.replication.cluster.ClusterChanges;
 import coterie.replication.cluster.ClusterView;
 import coterie.ring.ClusterId;
+import coterie.telemetry.Meters;
 import coterie.telemetry.Spans;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
@@ -98,7 +99,12 @@ public final class HttpApi {
             int maxValueBytes,
             ClientLimits limits,
             SecuritySettings security,
-            @Nullable Spans spans) {}
+            @Nullable Spans spans) {
+
+        Meters meters() {
+            return new Meters(registry);
+        }
+    }
 
     /**
      * @param vertx whose event loops serve the requests
@@ -106,11 +112,11 @@ public final class HttpApi {
     public HttpApi(Vertx vertx, Parts parts) {
         this.vertx = vertx;
         this.idleTimeout = parts.limits().idleTimeout();
-        this.meter = new RequestMeter(parts.registry());
+        this.meter = new RequestMeter(parts.meters());
         this.audience =
                 new RequestReport.Audience(
                         meter, parts.cluster(), parts.spans(), new UnknownHeaders());
-        this.clients = new Clients(parts.limits(), parts.maxValueBytes(), parts.registry());
+        this.clients = new Clients(parts.limits(), parts.maxValueBytes(), parts.meters());
         Reception reception =
                 new Reception(
                         new BrowserGuard(parts.security().localHostsOnly()),
@@ -118,7 +124,7 @@ public final class HttpApi {
                                 vertx,
                                 parts.cluster(),
                                 parts.security().rootTokens(),
-                                parts.registry()));
+                                parts.meters()));
         this.router =
                 new RouteTable(vertx, parts, meter, new Routes(vertx, audience, reception))
                         .router();

@@ -2,8 +2,7 @@ package coterie.http;
 
 import coterie.ring.NodeId;
 import coterie.storage.StorageStatistics;
-import io.micrometer.core.instrument.FunctionCounter;
-import io.micrometer.core.instrument.Gauge;
+import coterie.telemetry.Meters;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.vertx.core.http.HttpHeaders;
 import java.nio.charset.StandardCharsets;
@@ -26,6 +25,7 @@ final class NodeRoutes {
     private final Gate gate;
     private final RequestMeter meter;
     private final PrometheusMeterRegistry registry;
+    private final Meters meters;
     private final List<String> counters = new ArrayList<>();
     private volatile List<StorageStatistics> latest = List.of();
 
@@ -44,7 +44,8 @@ final class NodeRoutes {
         this.gate = gate;
         this.meter = meter;
         this.registry = registry;
-        strong.show(registry);
+        this.meters = new Meters(registry);
+        strong.show(meters);
         gauge("coterie.storage.keys", "Records, including tombstones", StorageStatistics::keys);
         gauge("coterie.storage.used.bytes", "Bytes of pages in use", StorageStatistics::usedBytes);
         gauge(
@@ -80,15 +81,14 @@ final class NodeRoutes {
                 "coterie.storage.stopped.shards",
                 "Shards that stopped after a disk failure",
                 shard -> shard.stopped() ? 1 : 0);
-        Gauge.builder("coterie.ready", gate, g -> g.closedBecause() == null ? 1 : 0)
-                .description("1 while the node accepts requests for values")
-                .register(registry);
+        meters.gauge(
+                "coterie.ready",
+                "1 while the node accepts requests for values",
+                () -> gate.closedBecause() == null ? 1 : 0);
     }
 
     private void gauge(String name, String description, ToDoubleFunction<StorageStatistics> value) {
-        Gauge.builder(name, this, routes -> routes.latest.stream().mapToDouble(value).sum())
-                .description(description)
-                .register(registry);
+        meters.gauge(name, description, () -> sum(latest, value));
     }
 
     /**
@@ -97,10 +97,7 @@ final class NodeRoutes {
      */
     private void counter(
             String name, String description, ToDoubleFunction<StorageStatistics> value) {
-        FunctionCounter.builder(
-                        name, this, routes -> routes.latest.stream().mapToDouble(value).sum())
-                .description(description)
-                .register(registry);
+        meters.counter(name, description, () -> sum(latest, value));
         counters.add(name.replace('.', '_'));
     }
 

@@ -7,8 +7,7 @@ import coterie.replication.repair.PeerExchange;
 import coterie.ring.NodeId;
 import coterie.storage.HintCount;
 import coterie.storage.Owed;
-import io.micrometer.core.instrument.Gauge;
-import io.micrometer.core.instrument.MeterRegistry;
+import coterie.telemetry.Meters;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -20,7 +19,6 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /v1/hints} and {@code /v1/anti-entropy}: how far the replicas are from being equal. */
@@ -31,10 +29,10 @@ final class RepairRoutes {
     private final HintGauges hintGauges;
     private volatile RepairStatus.Comparisons latest = RepairStatus.Comparisons.NONE;
 
-    RepairRoutes(ClusterView cluster, RepairStatus status, MeterRegistry registry) {
+    RepairRoutes(ClusterView cluster, RepairStatus status, Meters meters) {
         this.self = cluster.self();
         this.status = status;
-        this.hintGauges = new HintGauges(cluster, status, registry);
+        this.hintGauges = new HintGauges(cluster, status, meters);
     }
 
     /** A partition of which a node may lack something that no hint will bring it. */
@@ -180,44 +178,31 @@ final class RepairRoutes {
     }
 
     /** Shows the debt as metrics. */
-    void show(MeterRegistry registry) {
-        gauge(
-                registry,
+    void show(Meters meters) {
+        meters.gauge(
                 "coterie.unverified.partitions",
                 "Pairs of node and partition that await anti-entropy repair",
-                routes -> routes.whatIsUnverified().size());
-        gauge(
-                registry,
+                () -> whatIsUnverified().size());
+        meters.gauge(
                 "coterie.anti.entropy.oldest.verified.age.seconds",
                 "The time since the oldest successful anti-entropy repair",
-                RepairRoutes::oldestVerifiedAgeSeconds);
-        gauge(
-                registry,
+                this::oldestVerifiedAgeSeconds);
+        meters.gauge(
                 "coterie.anti.entropy.never.verified",
                 "Pairs of partition and peer not yet compared since startup",
-                routes -> routes.latest.neverVerified());
-        gauge(
-                registry,
+                () -> latest.neverVerified());
+        meters.gauge(
                 "coterie.anti.entropy.untrusted.trees",
                 "Partitions whose Merkle trees must be rebuilt",
-                routes -> routes.latest.untrustedTrees());
-        gauge(
-                registry,
+                () -> latest.untrustedTrees());
+        meters.gauge(
                 "coterie.background.bytes.per.second",
                 "The current rate limit of background work",
-                routes -> routes.status.backgroundBytesPerSecond());
+                status::backgroundBytesPerSecond);
     }
 
     private double oldestVerifiedAgeSeconds() {
         long oldest = latest.oldestVerifiedAtMillis();
         return oldest == 0 ? 0 : Math.max(0, status.wallMillis() - oldest) / 1000.0;
-    }
-
-    private void gauge(
-            MeterRegistry registry,
-            String name,
-            String description,
-            ToDoubleFunction<RepairRoutes> value) {
-        Gauge.builder(name, this, value).description(description).register(registry);
     }
 }

@@ -2,9 +2,8 @@ package coterie.http;
 
 import coterie.console.LoadReport;
 import coterie.replication.api.Failure;
+import coterie.telemetry.Meters;
 import io.micrometer.core.instrument.Counter;
-import io.micrometer.core.instrument.Gauge;
-import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.distribution.CountAtBucket;
 import io.micrometer.core.instrument.distribution.HistogramSnapshot;
@@ -21,7 +20,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.LongStream;
+import java.util.stream.DoubleStream;
 
 /** Counts and times the answers, by method and class of status. Safe from any thread. */
 final class RequestMeter {
@@ -62,73 +61,53 @@ final class RequestMeter {
     private final AtomicInteger running = new AtomicInteger();
     private final AtomicInteger leaving = new AtomicInteger();
 
-    RequestMeter(MeterRegistry registry) {
+    RequestMeter(Meters meters) {
+        Duration[] coarse = bounds(1, 5, 25, 100, 500, 5_000);
         for (HttpMethod method : METHODS) {
             List<Timer> byClass = new ArrayList<>();
             for (int status = 0; status < STATUS_CLASSES; status++) {
+                String[] tags = {"method", method.name(), "status", status + "xx"};
                 byClass.add(
-                        Timer.builder("coterie.http.requests")
-                                .description(
-                                        "Responses, and the time from the request headers to the response")
-                                .tag("method", method.name())
-                                .tag("status", status + "xx")
-                                .serviceLevelObjectives(
-                                        Duration.ofMillis(1),
-                                        Duration.ofMillis(5),
-                                        Duration.ofMillis(25),
-                                        Duration.ofMillis(100),
-                                        Duration.ofMillis(500),
-                                        Duration.ofSeconds(5))
-                                .register(registry));
+                        meters.timer(
+                                "coterie.http.requests",
+                                "Responses, and the time from the request headers to the response",
+                                coarse,
+                                tags));
             }
             timers.add(byClass);
         }
-        Duration[] bounds =
-                LongStream.of(
-                                250,
-                                500,
-                                1_000,
-                                2_500,
-                                5_000,
-                                10_000,
-                                25_000,
-                                50_000,
-                                100_000,
-                                250_000,
-                                500_000,
-                                1_000_000,
-                                2_500_000,
-                                10_000_000)
-                        .mapToObj(micros -> Duration.ofNanos(1_000 * micros))
-                        .toArray(Duration[]::new);
+        Duration[] fine =
+                bounds(0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 10_000);
         for (ApiOperation operation : ApiOperation.values()) {
             byOperation.put(
                     operation,
-                    Timer.builder("coterie.operation.duration")
-                            .description("The time from the request headers to the response")
-                            .tag("operation", operation.label())
-                            .serviceLevelObjectives(bounds)
-                            .register(registry));
+                    meters.timer(
+                            "coterie.operation.duration",
+                            "The time from the request headers to the response",
+                            fine,
+                            "operation",
+                            operation.label()));
         }
-        this.overloaded =
-                Counter.builder("coterie.http.overloaded")
-                        .description("Requests rejected with 429")
-                        .register(registry);
-        Gauge.builder("coterie.http.requests.running", running, AtomicInteger::get)
-                .description("Requests in flight")
-                .register(registry);
+        this.overloaded = meters.counter("coterie.http.overloaded", "Requests rejected with 429");
+        meters.gauge("coterie.http.requests.running", "Requests in flight", running::get);
         this.shed =
-                Counter.builder("coterie.http.shed")
-                        .description("Requests rejected because they waited too long to start")
-                        .register(registry);
+                meters.counter(
+                        "coterie.http.shed",
+                        "Requests rejected because they waited too long to start");
         this.quorumFailures =
-                Counter.builder("coterie.http.quorum.failures")
-                        .description("Requests that failed with 503 quorum-not-met")
-                        .register(registry);
+                meters.counter(
+                        "coterie.http.quorum.failures",
+                        "Requests that failed with 503 quorum-not-met");
         this.unknownOutcomes =
-                Counter.builder("coterie.http.unknown.outcomes")
-                        .description("Writes that were reported with an unknown outcome")
-                        .register(registry);
+                meters.counter(
+                        "coterie.http.unknown.outcomes",
+                        "Writes that were reported with an unknown outcome");
+    }
+
+    private static Duration[] bounds(double... millis) {
+        return DoubleStream.of(millis)
+                .mapToObj(bound -> Duration.ofNanos(Math.round(bound * 1e6)))
+                .toArray(Duration[]::new);
     }
 
     void began() {

@@ -118,7 +118,7 @@ final class RouteTable {
                 on(PUT, BUCKET_PUT, whileOpen(buckets::put)));
 
         ChangeProgress progress = new ChangeProgress(parts.cluster(), System::nanoTime);
-        progress.show(parts.registry());
+        progress.show(parts.meters());
         ClusterRoutes cluster =
                 new ClusterRoutes(
                         parts.cluster(),
@@ -151,15 +151,15 @@ final class RouteTable {
     }
 
     private void node() {
-        RepairRoutes repair = new RepairRoutes(parts.cluster(), parts.repair(), parts.registry());
-        repair.show(parts.registry());
+        RepairRoutes repair = new RepairRoutes(parts.cluster(), parts.repair(), parts.meters());
+        repair.show(parts.meters());
         routes.at(
                 "/v1/anti-entropy",
                 reads(STATUS, bare(repair::antiEntropy)),
                 on(POST, ADMIN, bare(repair::startRound)));
         routes.at("/v1/hints", reads(STATUS, bare(repair::hints)));
 
-        BackupRoutes backups = new BackupRoutes(parts.backups(), parts.registry());
+        BackupRoutes backups = new BackupRoutes(parts.backups(), parts.meters());
         routes.at("/v1/node/backup", on(GET, ADMIN, whileOpen(bare(backups::backup))));
         routes.at("/v1/node/buckets", on(GET, ADMIN, whileOpen(bare(backups::buckets))));
         routes.at("/v1/node/horizon", on(GET, STATUS, whileOpen(bare(backups::horizon))));

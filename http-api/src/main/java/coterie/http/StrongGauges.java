@@ -4,47 +4,32 @@ import coterie.replication.agreed.StrongTerms;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.api.StrongStatus;
 import coterie.replication.cluster.ClusterView;
+import coterie.telemetry.Meters;
 import io.micrometer.core.instrument.FunctionCounter;
-import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.function.ToDoubleFunction;
 
 /** Shows what strong keys wait for at this node, as metrics and in {@code /v1/node}. */
 record StrongGauges(ClusterView cluster, StrongKeys keys) {
 
-    void show(MeterRegistry registry) {
-        gauge(
-                registry,
-                "waiting.keys",
+    void show(Meters meters) {
+        meters.gauge(
+                "coterie.strong.waiting.keys",
                 "Keys whose requests wait for more replicas",
-                StrongStatus::waitingKeys);
-        gauge(
-                registry,
-                "unrepaired.keys",
+                () -> keys.strongStatus().waitingKeys());
+        meters.gauge(
+                "coterie.strong.unrepaired.keys",
                 "Keys that the last sweep could not repair",
-                StrongStatus::unrepairedKeys);
-        gauge(
-                registry,
-                "learning.partitions",
+                () -> keys.strongStatus().unrepairedKeys());
+        meters.gauge(
+                "coterie.strong.learning.partitions",
                 "Partitions whose keys remain to be fetched",
-                StrongStatus::learningPartitions);
-        gauge(
-                registry,
-                "lost.partitions",
+                () -> keys.strongStatus().learningPartitions());
+        meters.gauge(
+                "coterie.strong.lost.partitions",
                 "Partitions with too few remaining replicas",
-                StrongStatus::lostPartitions);
-    }
-
-    private void gauge(
-            MeterRegistry registry,
-            String name,
-            String description,
-            ToDoubleFunction<StrongStatus> value) {
-        Gauge.builder("coterie.strong." + name, () -> value.applyAsDouble(keys.strongStatus()))
-                .description(description)
-                .register(registry);
+                () -> keys.strongStatus().lostPartitions());
     }
 
     Map<String, Object> document(MeterRegistry registry) {

@@ -3,9 +3,7 @@ package coterie.server;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.EventListener;
 import coterie.replication.vertx.PeerTransport;
-import coterie.replication.vertx.TransportStatistics;
-import io.micrometer.core.instrument.FunctionCounter;
-import io.micrometer.core.instrument.Gauge;
+import coterie.telemetry.Meters;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
@@ -17,7 +15,6 @@ import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.ToDoubleFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,13 +32,12 @@ final class Events implements EventListener {
 
     Events(MeterRegistry registry, CollectionMark mark) {
         this.mark = mark;
+        Meters meters = new Meters(registry);
         for (Event event : Event.values()) {
             LongAdder count = new LongAdder();
             counts.put(event, count);
-            FunctionCounter.builder("coterie.events", count, LongAdder::sum)
-                    .description("Shard events, by kind")
-                    .tag("event", event.name().toLowerCase(Locale.ROOT).replace('_', '-'))
-                    .register(registry);
+            String kind = event.name().toLowerCase(Locale.ROOT).replace('_', '-');
+            meters.counter("coterie.events", "Shard events, by kind", count::sum, "event", kind);
         }
     }
 
@@ -64,90 +60,54 @@ final class Events implements EventListener {
 
     /** Shows what the transport counts. */
     static void show(PeerTransport transport, MeterRegistry registry) {
-        counter(
-                transport,
-                registry,
+        Meters meters = new Meters(registry);
+        meters.counter(
                 "coterie.peer.frames.in",
                 "Messages received from peers",
-                TransportStatistics::framesIn);
-        counter(
-                transport,
-                registry,
+                () -> transport.statistics().framesIn());
+        meters.counter(
                 "coterie.peer.frames.out",
                 "Messages sent to peers",
-                TransportStatistics::framesOut);
-        counter(
-                transport,
-                registry,
+                () -> transport.statistics().framesOut());
+        meters.counter(
                 "coterie.peer.bytes.in",
                 "Bytes received from peers, including handshakes",
-                TransportStatistics::bytesIn);
-        counter(
-                transport,
-                registry,
+                () -> transport.statistics().bytesIn());
+        meters.counter(
                 "coterie.peer.bytes.out",
                 "Bytes of messages sent to peers",
-                TransportStatistics::bytesOut);
-        counter(
-                transport,
-                registry,
+                () -> transport.statistics().bytesOut());
+        meters.counter(
                 "coterie.peer.writes",
                 "Writes to peer sockets, each with one or more messages",
-                TransportStatistics::writes);
-        counter(
-                transport,
-                registry,
+                () -> transport.statistics().writes());
+        meters.counter(
                 "coterie.peer.malformed.frames",
                 "Malformed or oversized frames; each closed its connection",
-                TransportStatistics::malformedFrames);
-        counter(
-                transport,
-                registry,
+                () -> transport.statistics().malformedFrames());
+        meters.counter(
                 "coterie.peer.unknown.messages",
                 "Messages of a kind that only a newer version knows",
-                TransportStatistics::unknownMessages);
-        counter(
-                transport,
-                registry,
+                () -> transport.statistics().unknownMessages());
+        meters.counter(
                 "coterie.peer.dropped.sends",
                 "Messages not sent: no connection, a full queue, or too long for the peer",
-                TransportStatistics::droppedSends);
-        counter(
-                transport,
-                registry,
+                () -> transport.statistics().droppedSends());
+        meters.counter(
                 "coterie.peer.refused.handshakes",
                 "Peer connections that this node rejected",
-                statistics ->
-                        statistics.refusedHandshakes().values().stream()
+                () ->
+                        transport.statistics().refusedHandshakes().values().stream()
                                 .mapToLong(Long::longValue)
                                 .sum());
-        showConnections(transport, registry);
-    }
-
-    private static void showConnections(PeerTransport transport, MeterRegistry registry) {
-        Gauge.builder(
-                        "coterie.peers.unreachable",
-                        transport,
-                        t -> t.peers().stream().filter(peer -> !peer.connected()).count())
-                .description("Members to which this node has no connection")
-                .register(registry);
-        Gauge.builder(
-                        "coterie.peer.connections",
-                        transport,
-                        t -> t.statistics().outgoingConnections())
-                .description("Connections to peers that passed the handshake")
-                .register(registry);
-    }
-
-    private static void counter(
-            PeerTransport transport,
-            MeterRegistry registry,
-            String name,
-            String description,
-            ToDoubleFunction<TransportStatistics> value) {
-        FunctionCounter.builder(name, transport, t -> value.applyAsDouble(t.statistics()))
-                .description(description)
-                .register(registry);
+        meters.gauge(
+                "coterie.peers.unreachable",
+                "Members to which this node has no connection",
+                () -> transport.peers().stream().filter(peer -> !peer.connected()).count());
+        meters.gauge(
+                "coterie.peer.connections",
+                "Connections to peers that passed the handshake",
+                () -> transport.statistics().outgoingConnections());
     }
 
     /**

@@ -8,7 +8,7 @@ import coterie.replication.agreed.AgreedState;
 import coterie.replication.vertx.PeerGuard;
 import coterie.security.CertificateRenewal;
 import coterie.security.Certificates;
-import io.micrometer.core.instrument.Gauge;
+import coterie.telemetry.Meters;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -58,14 +58,11 @@ final class NodeSecurity {
     }
 
     void show(MeterRegistry registry) {
-        Gauge.builder(
-                        "coterie.certificate.expiry.timestamp.seconds",
-                        () ->
-                                certificates == null
-                                        ? 0
-                                        : certificates.present().expiry().getEpochSecond())
-                .description("When the node's certificate expires; 0 without TLS")
-                .register(registry);
+        Meters meters = new Meters(registry);
+        meters.gauge(
+                "coterie.certificate.expiry.timestamp.seconds",
+                "When the node's certificate expires; 0 without TLS",
+                () -> certificates == null ? 0 : certificates.present().expiry().getEpochSecond());
     }
 
     /** From now on renewed certificates are taken up, until Vert.x is closed. */

@@ -8,6 +8,7 @@ import coterie.replication.message.TransferStatus;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.RingChange;
+import coterie.telemetry.Meters;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.List;
 import java.util.Objects;
@@ -44,7 +45,7 @@ class ChangeProgressTest {
 
     private double copiesLeftByMetric() {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
-        progress.show(registry);
+        progress.show(new Meters(registry));
         return registry.get("coterie.change.copies.left").gauge().value();
     }
 
