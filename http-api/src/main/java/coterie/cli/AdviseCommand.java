@@ -1,6 +1,7 @@
 package coterie.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import coterie.advice.Advice;
+import java.math.BigDecimal;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -13,7 +14,7 @@ import picocli.CommandLine.Option;
         },
         footer = "coterie advise --fresh 99.5 --after 10ms",
         mixinStandardHelpOptions = true)
-final class AdviseCommand extends DocumentCommand {
+final class AdviseCommand extends DocumentCommand<Advice> {
 
     @Option(
             names = "--fresh",
@@ -41,7 +42,7 @@ final class AdviseCommand extends DocumentCommand {
     private @Nullable String n;
 
     AdviseCommand() {
-        super("/v1/advice");
+        super("/v1/advice", Advice.class);
     }
 
     @Override
@@ -58,55 +59,45 @@ final class AdviseCommand extends DocumentCommand {
     }
 
     @Override
-    void print(JsonNode advice, Console console) {
-        JsonNode cheapest = advice.path("cheapest");
-        if (!cheapest.isObject()) {
+    void print(Advice advice, Console console) {
+        Advice.Setting cheapest = advice.cheapest();
+        if (cheapest == null) {
             console.line(
                     "no advice yet: "
-                            + advice.path("samples")
+                            + advice.samples()
                             + " writes to several replicas were sampled in the last 15 minutes, and "
-                            + advice.path("samplesNeeded")
+                            + advice.samplesNeeded()
                             + " are needed");
             return;
         }
-        JsonNode wish = advice.path("wish");
+        Advice.Wish wish = advice.wish();
+        String percent =
+                BigDecimal.valueOf(wish.freshPercent()).stripTrailingZeros().toPlainString();
         console.line(
                 ("R=%s W=%s is the cheapest of N=%s with %s %% of the reads fresh %s ms after a write,"
                                         + " by %s sampled writes")
                                 .formatted(
-                                        cheapest.path("r"),
-                                        cheapest.path("w"),
-                                        wish.path("n"),
-                                        wish.path("freshPercent")
-                                                .decimalValue()
-                                                .stripTrailingZeros()
-                                                .toPlainString(),
-                                        wish.path("afterMillis"),
-                                        advice.path("samples"))
-                        + (advice.hasNonNull("warning")
-                                ? "; but " + advice.get("warning").asText()
-                                : ""));
+                                        cheapest.r(),
+                                        cheapest.w(),
+                                        wish.n(),
+                                        percent,
+                                        wish.afterMillis(),
+                                        advice.samples())
+                        + (advice.warning() == null ? "" : "; but " + advice.warning()));
         console.line("");
-        Table table =
-                new Table(
-                        "R",
-                        "W",
-                        "STALE %",
-                        "READ P99 MS",
-                        "WRITE P99 MS",
-                        "STALE % AT ONCE: PREDICTED, SAMPLED");
-        for (JsonNode setting : advice.path("settings")) {
-            JsonNode check = setting.path("check");
-            table.row(
-                    setting.path("r").asText(),
-                    setting.path("w").asText(),
-                    setting.path("stalePercent").asText(),
-                    setting.path("readP99Millis").asText(),
-                    setting.path("writeP99Millis").asText(),
-                    check.isObject()
-                            ? check.path("predictedPercent") + ", " + check.path("sampledPercent")
-                            : "-");
-        }
-        table.lines().forEach(console::line);
+        new Table<>(advice.settings())
+                .column("R", Advice.Setting::r)
+                .column("W", Advice.Setting::w)
+                .column("STALE %", Advice.Setting::stalePercent)
+                .column("READ P99 MS", Advice.Setting::readP99Millis)
+                .column("WRITE P99 MS", Advice.Setting::writeP99Millis)
+                .column("STALE % AT ONCE: PREDICTED, SAMPLED", AdviseCommand::check)
+                .lines()
+                .forEach(console::line);
+    }
+
+    private static String check(Advice.Setting setting) {
+        Advice.Check check = setting.check();
+        return check == null ? "-" : check.predictedPercent() + ", " + check.sampledPercent();
     }
 }

@@ -6,11 +6,13 @@ import coterie.client.CoterieException;
 import coterie.client.Request;
 import coterie.client.Response;
 import coterie.http.PercentText;
+import coterie.http.document.ClusterDocument;
 import coterie.ring.Key;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -91,9 +93,9 @@ final class ApiClient {
      */
     SortedMap<String, String> members() {
         SortedMap<String, String> members = new TreeMap<>();
-        for (JsonNode member : document("/v1/cluster").path("members")) {
-            if (!member.path("state").asText().equals("removed")) {
-                members.put(member.path("id").asText(), member.path("http").asText(""));
+        for (ClusterDocument.Member member : status().members()) {
+            if (!member.state().equals("removed")) {
+                members.put(member.id(), Objects.requireNonNullElse(member.http(), ""));
             }
         }
         return members;
@@ -101,7 +103,11 @@ final class ApiClient {
 
     /** The cluster's id. */
     String cluster() {
-        return document("/v1/cluster").path("cluster").asText();
+        return status().cluster();
+    }
+
+    ClusterDocument status() {
+        return get("/v1/cluster").as(ClusterDocument.class);
     }
 
     JsonNode document(String target) {
@@ -134,6 +140,11 @@ final class ApiClient {
                 throw ProblemException.of(this);
             }
             return this;
+        }
+
+        /** The document of a successful response. */
+        <T> T as(Class<T> type) {
+            return Documents.read(successful().body(), type);
         }
 
         /** Whether a node, and not a proxy, says that this very key has no value. */
@@ -260,7 +271,7 @@ final class ApiClient {
     /** A bucket's properties. */
     JsonNode properties(String bucket) {
         String name = PercentText.encodeForTarget(bucket.getBytes(StandardCharsets.UTF_8));
-        return KeyPages.parse(get("/v1/buckets/" + name).successful().body());
+        return document("/v1/buckets/" + name);
     }
 
     Answer get(String target) {

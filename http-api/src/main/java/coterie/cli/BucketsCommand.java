@@ -1,6 +1,7 @@
 package coterie.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import coterie.http.document.BucketsDocument;
+import coterie.http.document.BucketsDocument.Bucket;
 import picocli.CommandLine.Command;
 
 @Command(
@@ -12,28 +13,25 @@ import picocli.CommandLine.Command;
         },
         footer = "coterie buckets",
         mixinStandardHelpOptions = true)
-final class BucketsCommand extends DocumentCommand {
+final class BucketsCommand extends DocumentCommand<BucketsDocument> {
 
     BucketsCommand() {
-        super("/v1/buckets");
+        super("/v1/buckets", BucketsDocument.class);
     }
 
     @Override
-    void print(JsonNode document, Console console) {
-        Table table = new Table("BUCKET", "KIND", "N", "R", "W", "QUORUM", "CONFLICT");
-        for (JsonNode bucket : document.path("buckets")) {
-            JsonNode properties = bucket.path("properties");
-            table.row(
-                    bucket.path("name").asText(),
-                    bucket.path("strong").asBoolean() ? "strong" : "ordinary",
-                    properties.path("n").asText("-"),
-                    properties.path("r").asText("-"),
-                    properties.path("w").asText("-"),
-                    properties.path("quorum").asText("-"),
-                    properties.path("conflict").asText("-"));
-        }
-        table.lines().forEach(console::line);
-        if (!document.path("complete").asBoolean()) {
+    void print(BucketsDocument document, Console console) {
+        new Table<>(document.buckets())
+                .column("BUCKET", Bucket::name)
+                .column("KIND", bucket -> bucket.strong() ? "strong" : "ordinary")
+                .column("N", bucket -> bucket.property("n"))
+                .column("R", bucket -> bucket.property("r"))
+                .column("W", bucket -> bucket.property("w"))
+                .column("QUORUM", bucket -> bucket.property("quorum"))
+                .column("CONFLICT", bucket -> bucket.property("conflict"))
+                .lines()
+                .forEach(console::line);
+        if (!document.complete()) {
             System.err.println(
                     "coterie: warning: the list may be incomplete, because a member did not report"
                             + " all its buckets");

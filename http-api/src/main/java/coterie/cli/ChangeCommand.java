@@ -1,9 +1,8 @@
 package coterie.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import coterie.http.document.PlanDocument;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -12,8 +11,6 @@ import picocli.CommandLine.Option;
 
 /** Asks the cluster to change the ring, tells what that moves, and follows it if asked to. */
 abstract class ChangeCommand implements Subcommand {
-
-    private static final JsonMapper MAPPER = JsonMapper.builder().build();
 
     @Mixin private final ClientOptions client = new ClientOptions();
 
@@ -54,10 +51,10 @@ abstract class ChangeCommand implements Subcommand {
     abstract Wish wish();
 
     @Override
-    public final Integer call() {
+    public final Integer call() throws IOException {
         ApiClient api = client.client();
-        ApiClient.Answer answer = send(api, wish()).successful();
-        JsonNode plan = KeyPages.parse(answer.body());
+        ApiClient.Answer answer = send(api, wish());
+        PlanDocument plan = answer.as(PlanDocument.class);
         try (Console console = new Console()) {
             if (json) {
                 console.write(answer.body());
@@ -69,7 +66,7 @@ abstract class ChangeCommand implements Subcommand {
         return wait && !dryRun ? new ChangeWatch(api, plan).untilItEnds() : 0;
     }
 
-    private ApiClient.Answer send(ApiClient api, Wish wish) {
+    private ApiClient.Answer send(ApiClient api, Wish wish) throws IOException {
         StringBuilder target = new StringBuilder(wish.path());
         target.append("?dryRun=").append(dryRun);
         if (wish.force()) {
@@ -79,15 +76,10 @@ abstract class ChangeCommand implements Subcommand {
         if (timeoutMs != null) {
             headers.put("Coterie-Timeout-Ms", timeoutMs);
         }
-        byte[] body = wish.body().isEmpty() ? new byte[0] : bytes(wish.body());
+        byte[] body =
+                wish.body().isEmpty()
+                        ? new byte[0]
+                        : new JsonMapper().writeValueAsBytes(wish.body());
         return api.request(wish.method(), target.toString(), headers, body);
-    }
-
-    private static byte[] bytes(Map<String, Object> document) {
-        try {
-            return MAPPER.writeValueAsBytes(document);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 }

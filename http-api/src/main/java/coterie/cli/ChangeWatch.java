@@ -1,9 +1,13 @@
 package coterie.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import coterie.http.document.ChangeDocument;
+import coterie.http.document.ClusterDocument;
+import coterie.http.document.PlanDocument;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Follows a change of the ring until it ends, on standard error: as a bar on a terminal, elsewhere
@@ -19,7 +23,7 @@ final class ChangeWatch {
     /** Between two lines, where there is no terminal. */
     private static final int PERCENT_STEP = 10;
 
-    private final JsonNode change;
+    private final ChangeDocument change;
     private final boolean isCancelling;
     private final List<ApiClient> nodes = new ArrayList<>();
     private final PrintStream out = System.err;
@@ -30,9 +34,9 @@ final class ChangeWatch {
     /**
      * @param plan as it was answered
      */
-    ChangeWatch(ApiClient api, JsonNode plan) {
-        this.change = plan.path("change");
-        this.isCancelling = plan.path("cancelled").asBoolean();
+    ChangeWatch(ApiClient api, PlanDocument plan) {
+        this.change = plan.changeOrBlank();
+        this.isCancelling = plan.cancelled();
         this.nodes.add(api);
         this.isTerminal = isTerminal();
     }
@@ -45,50 +49,49 @@ final class ChangeWatch {
 
     /** The exit status: 0 where it has come to what was wished, 1 where it was undone. */
     int untilItEnds() {
-        JsonNode cluster = ask();
-        while (isUnderWay(cluster.path("change"))) {
-            seenCancelled |= cluster.path("change").path("cancelled").asBoolean();
-            show(cluster.path("change"));
+        ClusterDocument cluster = ask();
+        for (var now = inProgress(cluster); now != null; now = inProgress(cluster)) {
+            seenCancelled |= now.cancelled();
+            show(now);
             pause();
             cluster = ask();
         }
         if (isTerminal && !lastSaid.isEmpty()) {
             out.println();
         }
-        JsonNode last = cluster;
+        ClusterDocument last = cluster;
         boolean undone =
                 !isCancelling
                         && (seenCancelled
-                                || !PlanText.parts(change).stream()
+                                || !change.byMember().stream()
                                         .allMatch(part -> isDone(part, last)));
         out.println(
                 PlanText.change(change)
                         + (isCancelling || undone ? ": undone" : ": done")
                         + ", epoch "
-                        + cluster.path("epoch").asText());
+                        + cluster.epoch());
         return undone ? 1 : 0;
     }
 
-    private boolean isUnderWay(JsonNode now) {
-        return now.isObject()
-                && now.path("kind").equals(change.path("kind"))
-                && now.path("member").equals(change.path("member"));
+    /** The watched change, or null once it has ended. */
+    private ChangeDocument.@Nullable InProgress inProgress(ClusterDocument cluster) {
+        ChangeDocument.InProgress now = cluster.change();
+        boolean isSame =
+                now != null
+                        && now.change().kind().equals(change.kind())
+                        && now.change().member().equals(change.member());
+        return isSame ? now : null;
     }
 
     /** Whether the members are as they were to be. */
-    private static boolean isDone(JsonNode change, JsonNode cluster) {
-        JsonNode member = null;
-        for (JsonNode candidate : cluster.path("members")) {
-            if (candidate.path("id").equals(change.path("member"))) {
-                member = candidate;
-            }
-        }
-        return switch (change.path("kind").asText()) {
+    private static boolean isDone(ChangeDocument change, ClusterDocument cluster) {
+        ClusterDocument.Member member = cluster.member(change.member());
+        return switch (change.kind()) {
             case "leave", "remove", "replace" -> member == null;
             case "set" ->
                     member != null
-                            && member.path("weight").equals(change.path("weight"))
-                            && member.path("zone").equals(change.path("zone"));
+                            && Objects.equals(member.weight(), change.weight())
+                            && Objects.equals(member.zone(), change.zone());
             default -> member != null;
         };
     }
@@ -97,12 +100,12 @@ final class ChangeWatch {
      * Asks the node that was asked before, and where that is silent, which may be since it has
      * left, any other.
      */
-    private JsonNode ask() {
+    private ClusterDocument ask() {
         for (int round = 0; true; round++) {
             UnreachableException silent = null;
             for (ApiClient node : List.copyOf(nodes)) {
                 try {
-                    JsonNode cluster = KeyPages.parse(node.get("/v1/cluster").successful().body());
+                    ClusterDocument cluster = node.status();
                     know(node, cluster);
                     return cluster;
                 } catch (UnreachableException e) {
@@ -116,17 +119,17 @@ final class ChangeWatch {
         }
     }
 
-    private void know(ApiClient answered, JsonNode cluster) {
+    private void know(ApiClient answered, ClusterDocument cluster) {
         nodes.clear();
         nodes.add(answered);
-        for (JsonNode member : cluster.path("members")) {
-            if (member.hasNonNull("http")) {
-                nodes.add(answered.at(member.get("http").asText()));
+        for (ClusterDocument.Member member : cluster.members()) {
+            if (member.http() != null) {
+                nodes.add(answered.at(member.http()));
             }
         }
     }
 
-    private void show(JsonNode now) {
+    private void show(ChangeDocument.InProgress now) {
         if (isTerminal) {
             lastSaid = ProgressText.of(now);
             out.print("\r\u001b[K" + lastSaid);
@@ -135,10 +138,10 @@ final class ChangeWatch {
         }
         int percent = ProgressText.percent(now);
         String mark =
-                now.path("step").asText()
-                        + now.path("cancelled")
+                now.step()
+                        + now.cancelled()
                         + percent / PERCENT_STEP
-                        + now.path("waitsFor").findValuesAsText("member");
+                        + now.waitsFor().stream().map(ChangeDocument.Blocker::member).toList();
         if (!mark.equals(lastSaid)) {
             lastSaid = mark;
             out.println(ProgressText.of(now));

@@ -3,7 +3,10 @@ package coterie.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import coterie.cli.ClusterExport.Part;
+import coterie.http.BackupSource;
 import coterie.http.ExportedForms;
+import coterie.http.document.BucketsDocument;
+import coterie.http.document.ClusterDocument;
 import coterie.replication.api.BucketProperties;
 import java.time.Duration;
 import java.util.Comparator;
@@ -37,10 +40,9 @@ final class ClusterBuckets {
     ClusterBuckets(ApiClient any, boolean allowsMissing) throws InterruptedException {
         this.any = any;
         SortedMap<String, String> members = any.members();
-        for (JsonNode member : any.document("/v1/cluster").path("members")) {
-            String id = member.path("id").asText();
-            if (!member.path("reachable").asBoolean(true) && members.remove(id) != null) {
-                missing.add(id);
+        for (ClusterDocument.Member member : any.status().members()) {
+            if (!member.reachable() && members.remove(member.id()) != null) {
+                missing.add(member.id());
             }
         }
         if (!missing.isEmpty() && !allowsMissing) {
@@ -80,12 +82,14 @@ final class ClusterBuckets {
             }
             Thread.sleep(PAUSE);
         }
-        JsonNode held =
-                any.at(address).withTimeout(ApiClient.LONGEST_TIMEOUT).document("/v1/node/buckets");
-        held.path("ordinary").forEach(name -> parts.add(new Part(name.asText(), false)));
-        held.path("strong").forEach(name -> parts.add(new Part(name.asText(), true)));
-        held.path("configured")
-                .forEach(name -> properties.computeIfAbsent(name.asText(), any::properties));
+        BackupSource.Buckets held =
+                any.at(address)
+                        .withTimeout(ApiClient.LONGEST_TIMEOUT)
+                        .get("/v1/node/buckets")
+                        .as(BackupSource.Buckets.class);
+        held.ordinary().forEach(name -> parts.add(new Part(name, false)));
+        held.strong().forEach(name -> parts.add(new Part(name, true)));
+        held.configured().forEach(name -> properties.computeIfAbsent(name, any::properties));
     }
 
     /** For a cluster behind a load balancer or a tunnel. Returns whether the list is complete. */
@@ -96,24 +100,24 @@ final class ClusterBuckets {
         }
         // The first response may lack a bucket that was created just before the export.
         Thread.sleep(REPORT_REUSE);
-        JsonNode list = any.document("/v1/buckets");
-        JsonNode defaults =
-                new JsonMapper().valueToTree(ExportedForms.properties(BucketProperties.DEFAULT));
-        for (JsonNode bucket : list.path("buckets")) {
-            Part part = new Part(bucket.path("name").asText(), bucket.path("strong").asBoolean());
-            parts.add(part);
+        BucketsDocument list = any.get("/v1/buckets").as(BucketsDocument.class);
+        JsonMapper json = new JsonMapper();
+        JsonNode defaults = json.valueToTree(ExportedForms.properties(BucketProperties.DEFAULT));
+        for (BucketsDocument.Bucket bucket : list.buckets()) {
+            parts.add(new Part(bucket.name(), bucket.strong()));
+            if (bucket.strong()) {
+                continue;
+            }
             // Version 0.2.0 does not list the properties.
             JsonNode own =
-                    part.strong()
-                            ? defaults
-                            : bucket.has("properties")
-                                    ? bucket.get("properties")
-                                    : any.properties(part.bucket());
+                    bucket.properties() == null
+                            ? any.properties(bucket.name())
+                            : json.valueToTree(bucket.properties());
             if (!own.equals(defaults)) {
-                properties.put(part.bucket(), own);
+                properties.put(bucket.name(), own);
             }
         }
-        return list.path("complete").asBoolean() || (!missing.isEmpty() && onlyMissingAreAbsent());
+        return list.complete() || (!missing.isEmpty() && onlyMissingAreAbsent());
     }
 
     /** The list does not say why it is incomplete, so the other causes are ruled out. */

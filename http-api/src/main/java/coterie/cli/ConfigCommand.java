@@ -4,6 +4,8 @@ import com.fasterxml.jackson.databind.node.TextNode;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -49,17 +51,20 @@ final class ConfigCommand {
         public Integer call() {
             SettingSources sources = node.sources();
             var _ = Settings.from(sources);
-            Table table = new Table("# setting", "# from");
-            for (Setting setting : Setting.values()) {
-                String text = sources.text(setting);
-                table.row(
-                        text == null
-                                ? "# " + setting.key() + ":"
-                                : setting.key() + ": " + TextNode.valueOf(text),
-                        text == null ? "" : "# " + sources.origin(setting));
-            }
-            table.lines().forEach(System.out::println);
+            new Table<>(List.of(Setting.values()))
+                    .column("# setting", one -> line(one, sources.text(one)))
+                    .column(
+                            "# from",
+                            one -> sources.text(one) == null ? "" : "# " + sources.origin(one))
+                    .lines()
+                    .forEach(System.out::println);
             return 0;
+        }
+
+        private static String line(Setting setting, @Nullable String text) {
+            return text == null
+                    ? "# " + setting.key() + ":"
+                    : setting.key() + ": " + TextNode.valueOf(text);
         }
     }
 }

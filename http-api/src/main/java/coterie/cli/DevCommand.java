@@ -204,14 +204,16 @@ final class DevCommand implements Subcommand {
     }
 
     private static List<String> status(LocalCluster cluster) {
-        Table table = new Table("NODE", "STATE", "HTTP");
         List<NodeId> nodes = cluster.nodes();
-        for (int i = 0; i < nodes.size(); i++) {
-            Server server = cluster.running(nodes.get(i));
-            String state = server == null ? "killed" : server.isReady() ? "serving" : "starting";
-            table.row(nodes.get(i).value(), state, cluster.urls().get(i));
-        }
-        return table.lines();
+        return new Table<>(nodes)
+                .column("NODE", NodeId::value)
+                .column("STATE", node -> state(cluster.running(node)))
+                .column("HTTP", node -> cluster.urls().get(nodes.indexOf(node)))
+                .lines();
+    }
+
+    private static String state(@Nullable Server server) {
+        return server == null ? "killed" : server.isReady() ? "serving" : "starting";
     }
 
     private static void remove(Path folder) {

@@ -1,11 +1,10 @@
 package coterie.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Prints a document of the API: in a form for people, or as it is. */
-abstract class DocumentCommand implements Subcommand {
+abstract class DocumentCommand<T> implements Subcommand {
 
     @Mixin private final ClientOptions client = new ClientOptions();
 
@@ -13,9 +12,11 @@ abstract class DocumentCommand implements Subcommand {
     private boolean json;
 
     private final String path;
+    private final Class<T> type;
 
-    DocumentCommand(String path) {
+    DocumentCommand(String path, Class<T> type) {
         this.path = path;
+        this.type = type;
     }
 
     @Override
@@ -26,7 +27,7 @@ abstract class DocumentCommand implements Subcommand {
                 console.write(document);
                 console.line("");
             } else {
-                print(KeyPages.parse(document), console);
+                print(Documents.read(document, type), console);
             }
         }
         return 0;
@@ -42,5 +43,5 @@ abstract class DocumentCommand implements Subcommand {
     }
 
     /** Prints the document for people. */
-    abstract void print(JsonNode document, Console console);
+    abstract void print(T document, Console console);
 }

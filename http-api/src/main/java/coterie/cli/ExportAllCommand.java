@@ -1,6 +1,7 @@
 package coterie.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import coterie.http.document.TokensDocument;
 import coterie.server.BackupFile;
 import coterie.server.BackupReader;
 import java.io.FileOutputStream;
@@ -122,7 +123,7 @@ final class ExportAllCommand implements Subcommand {
         ApiClient api = client.client();
         ClusterExport begun = unfinished(api.cluster());
         // This also requires the admin role, without which /v1/buckets would hide buckets.
-        int tokens = api.document("/v1/tokens").path("tokens").size();
+        int tokens = api.get("/v1/tokens").as(TokensDocument.class).tokens().size();
         ClusterBuckets buckets = new ClusterBuckets(api, allowsMissing);
         reportHints(api);
         if (begun == null) {

@@ -1,6 +1,7 @@
 package coterie.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import coterie.http.document.ChangeDocument;
+import coterie.http.document.PlanDocument;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -17,62 +18,48 @@ final class PlanText {
      *
      * @param whole whether each move is named
      */
-    static List<String> of(JsonNode plan, boolean whole) {
+    static List<String> of(PlanDocument plan, boolean whole) {
         List<String> lines = new ArrayList<>();
-        boolean cancelled = plan.path("cancelled").asBoolean();
+        String title = (plan.cancelled() ? "undoing: " : "") + change(plan.changeOrBlank());
         lines.add(
-                (cancelled ? "undoing: " : "")
-                        + change(plan.path("change"))
+                title
                         + (whole ? " would be" : "")
                         + ": epoch "
-                        + plan.path("epoch").asText()
+                        + plan.epoch()
                         + ", "
-                        + plan.path("step").asText());
-        if (!cancelled) {
+                        + plan.step());
+        PlanDocument.Cost cost = plan.cost();
+        if (!plan.cancelled() && cost != null) {
+            Long bytes = cost.estimatedBytes();
             lines.add(
-                    plan.path("partitionsMoved").asText()
-                            + " partitions change their owner ("
-                            + plan.path("partitionsMovedAtLeast").asText()
-                            + " at least must), "
-                            + plan.path("copies").asText()
-                            + " copies are to be made, "
-                            + (plan.hasNonNull("estimatedBytes")
-                                    ? "about " + bytes(plan.get("estimatedBytes").asLong())
-                                    : "of unknown size"));
+                    "%s partitions change their owner (%s at least must), %s copies are to be made, %s"
+                            .formatted(
+                                    cost.partitionsMoved(),
+                                    cost.partitionsMovedAtLeast(),
+                                    cost.copies(),
+                                    bytes == null ? "of unknown size" : "about " + bytes(bytes)));
         }
-        if (whole && !plan.path("moves").isEmpty()) {
-            Table table = new Table("PARTITION", "FROM", "TO");
-            for (JsonNode move : plan.path("moves")) {
-                table.row(
-                        move.path("partition").asText(),
-                        move.path("from").asText(),
-                        move.path("to").asText());
-            }
-            lines.addAll(table.lines());
+        if (whole && !plan.moves().isEmpty()) {
+            new Table<>(plan.moves())
+                    .column("PARTITION", PlanDocument.Move::partition)
+                    .column("FROM", PlanDocument.Move::from)
+                    .column("TO", PlanDocument.Move::to)
+                    .lines()
+                    .forEach(lines::add);
         }
         return lines;
     }
 
     /** What was asked for, such as {@code replace n2 by n5}. */
-    static String change(JsonNode change) {
-        return String.join(", ", parts(change).stream().map(PlanText::part).toList());
+    static String change(ChangeDocument change) {
+        return String.join(", ", change.byMember().stream().map(PlanText::part).toList());
     }
 
-    /** What the change does to each member that it names. */
-    static List<JsonNode> parts(JsonNode change) {
-        return change.has("parts") ? change.get("parts").valueStream().toList() : List.of(change);
-    }
-
-    private static String part(JsonNode change) {
-        String text = change.path("kind").asText() + " " + change.path("member").asText();
-        return switch (change.path("kind").asText()) {
-            case "replace" -> text + " by " + change.path("by").asText();
-            case "set" ->
-                    text
-                            + " weight "
-                            + change.path("weight").asText()
-                            + " zone "
-                            + change.path("zone").asText();
+    private static String part(ChangeDocument change) {
+        String text = change.kind() + " " + change.member();
+        return switch (change.kind()) {
+            case "replace" -> text + " by " + change.by();
+            case "set" -> text + " weight " + change.weight() + " zone " + change.zone();
             default -> text;
         };
     }

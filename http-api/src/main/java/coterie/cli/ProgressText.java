@@ -1,6 +1,8 @@
 package coterie.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import coterie.http.document.ChangeDocument;
+import coterie.http.document.ChangeDocument.InProgress;
+import coterie.http.document.ChangeDocument.Progress;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -12,53 +14,49 @@ final class ProgressText {
 
     private ProgressText() {}
 
-    /** Of the member {@code change} of the document of a cluster. */
-    static String of(JsonNode change) {
-        JsonNode progress = change.path("progress");
-        StringBuilder line = new StringBuilder(PlanText.change(change));
-        line.append(": ").append(change.path("step").asText());
-        if (change.path("cancelled").asBoolean()) {
+    static String of(InProgress change) {
+        Progress progress = change.progress();
+        StringBuilder line = new StringBuilder(PlanText.change(change.change()));
+        line.append(": ").append(change.step());
+        if (change.cancelled()) {
             line.append(" (undone)");
         }
+        if (progress == null) {
+            return line.append(waiting(change)).toString();
+        }
         int percent = percent(change);
-        if (isSwitched(change) && progress.isObject()) {
+        if (isSwitched(change)) {
             line.append(", all copies are made");
         } else if (percent >= 0) {
             line.append(' ').append(bar(percent)).append(' ').append(percent).append(" %");
         }
-        if (progress.hasNonNull("keys")) {
-            line.append(", ").append(progress.get("keys").asText()).append(" keys");
+        if (progress.keys() != null) {
+            line.append(", ").append(progress.keys()).append(" keys");
         }
-        if (progress.hasNonNull("bytes")) {
-            line.append(", ").append(PlanText.bytes(progress.get("bytes").asLong()));
+        if (progress.bytes() != null) {
+            line.append(", ").append(PlanText.bytes(progress.bytes()));
         }
-        if (progress.path("handoversLeft").asLong() > 0) {
-            line.append(", ")
-                    .append(progress.get("handoversLeft").asText())
-                    .append(" to hand over");
+        if (progress.handoversLeft() > 0) {
+            line.append(", ").append(progress.handoversLeft()).append(" to hand over");
         }
-        if (progress.hasNonNull("secondsLeft") && !isSwitched(change)) {
+        if (progress.secondsLeft() != null && !isSwitched(change)) {
             line.append(", about ")
-                    .append(PlanText.seconds(progress.get("secondsLeft").asLong()))
+                    .append(PlanText.seconds(progress.secondsLeft()))
                     .append(" left");
         }
         return line.append(waiting(change)).toString();
     }
 
     /** Who holds it up, and what an operator can do. */
-    private static String waiting(JsonNode change) {
-        if (change.path("waitsFor").isEmpty()) {
+    private static String waiting(InProgress change) {
+        if (change.waitsFor().isEmpty()) {
             return "";
         }
         List<String> silent = new ArrayList<>();
-        for (JsonNode member : change.path("waitsFor")) {
-            silent.add(
-                    member.path("member").asText()
-                            + " to "
-                            + member.path("to").asText().replace('-', ' ')
-                            + " (unreachable for "
-                            + PlanText.seconds(member.path("silentSeconds").asLong())
-                            + ")");
+        for (ChangeDocument.Blocker member : change.waitsFor()) {
+            String to = member.to().replace('-', ' ');
+            String time = PlanText.seconds(member.silentSeconds());
+            silent.add(member.member() + " to " + to + " (unreachable for " + time + ")");
         }
         return "; waits for "
                 + String.join(", ", silent)
@@ -66,18 +64,18 @@ final class ProgressText {
     }
 
     /** In the second step all copies are made; what is left is to hand over. */
-    private static boolean isSwitched(JsonNode change) {
-        return change.path("step").asText().equals("switch");
+    private static boolean isSwitched(InProgress change) {
+        return change.step().equals("switch");
     }
 
     /** How much of the copying is done, or -1 where that is not known, or it is over. */
-    static int percent(JsonNode change) {
-        JsonNode progress = change.path("progress");
-        long total = progress.path("copiesTotal").asLong();
-        long left = progress.path("copiesLeft").asLong();
-        return progress.hasNonNull("copiesLeft") && total > 0 && !isSwitched(change)
-                ? (int) (HUNDRED * Math.max(0, total - left) / total)
-                : -1;
+    static int percent(InProgress change) {
+        Progress progress = change.progress();
+        if (progress == null || progress.copiesTotal() == 0 || isSwitched(change)) {
+            return -1;
+        }
+        int done = Math.max(0, progress.copiesTotal() - progress.copiesLeft());
+        return HUNDRED * done / progress.copiesTotal();
     }
 
     private static String bar(int percent) {

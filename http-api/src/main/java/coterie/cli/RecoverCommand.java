@@ -143,20 +143,19 @@ final class RecoverCommand implements Subcommand {
     }
 
     private static List<String> survivors(List<Survivor> survivors) {
-        Table table =
-                new Table("NODE", "CLUSTER", "GENERATION", "ENTRIES", "EPOCH", "VOTES", "FOUND IN");
-        for (Survivor survivor : survivors) {
-            AgreedState state = survivor.knows().state();
-            table.row(
-                    survivor.node().value(),
-                    survivor.cluster().value(),
-                    survivor.knows().generation().toString(),
-                    Long.toString(survivor.knows().slots()),
-                    state == null ? "-" : state.membership().epoch().toString(),
-                    survivor.knows().mayVote() ? "yes" : "no",
-                    survivor.path().toString());
-        }
-        return table.lines();
+        return new Table<>(survivors)
+                .column("NODE", survivor -> survivor.node().value())
+                .column("CLUSTER", survivor -> survivor.cluster().value())
+                .column("GENERATION", survivor -> survivor.knows().generation())
+                .column("ENTRIES", survivor -> survivor.knows().slots())
+                .column("EPOCH", survivor -> epoch(survivor.knows().state()))
+                .column("VOTES", survivor -> survivor.knows().mayVote() ? "yes" : "no")
+                .column("FOUND IN", Survivor::path)
+                .lines();
+    }
+
+    private static String epoch(@Nullable AgreedState state) {
+        return state == null ? "-" : state.membership().epoch().toString();
     }
 
     private static List<String> describe(RecoveryPlan plan) {

@@ -1,69 +1,62 @@
 package coterie.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import coterie.http.document.HintsDocument;
+import coterie.http.document.NodeDocument;
+import coterie.http.document.NodeDocument.AntiEntropy;
+import coterie.http.document.NodeDocument.Strong;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the members have still to bring to each other, in tables: hints, partitions that only a
- * comparison of replicas can clear, and since when no comparison was due.
+ * comparison of replicas can clear, since when no comparison was due, and the state of strong keys
+ * if the cluster has any.
  */
 final class ReplicationDebt {
 
     /** So many partitions are named; a longer list says less at a glance than its length. */
     private static final int NAMED_PARTITIONS = 6;
 
-    private final Table hints = new Table("HINTS FOR", "HELD BY", "HINTS", "BYTES", "OLDEST");
-    private final Table repair =
-            new Table("NODE", "UNVERIFIED PARTITIONS", "KEYS REPAIRED", "LAST FULL COMPARISON");
-    private final StrongTable strong = new StrongTable();
-    private boolean anyHint;
+    private final List<Held> hints = new ArrayList<>();
+    private final List<Repair> repairs = new ArrayList<>();
+    private final Map<String, @Nullable Strong> strong = new LinkedHashMap<>();
 
-    /**
-     * Takes in what a member says of itself.
-     *
-     * @param node its answer to {@code /v1/node}
-     */
-    void add(String id, JsonNode node) {
-        strong.add(id, node.path("strong"));
-        for (JsonNode hint : node.path("hints")) {
-            anyHint = true;
-            hints.row(
-                    hint.path("target").asText(),
-                    id,
-                    hint.path("hints").asText(),
-                    hint.path("bytes").asText(),
-                    hint.path("oldestAgeSeconds").asText() + " s");
-        }
-        JsonNode antiEntropy = node.path("antiEntropy");
-        repair.row(
-                id,
-                partitions(node.path("unverified")),
-                antiEntropy.path("keysRepaired").asText("-"),
-                verified(antiEntropy));
-    }
+    private record Held(String holder, HintsDocument.Target hints) {}
 
-    private static String verified(JsonNode antiEntropy) {
-        return antiEntropy.path("neverVerified").asInt() > 0
-                ? "not since startup or ring change"
-                : antiEntropy.path("oldestVerifiedAt").asText("-");
+    private record Repair(String id, String unverified, Object keys, @Nullable String verified) {}
+
+    /** Takes in a member's response to {@code /v1/node}. */
+    void add(String id, NodeDocument node) {
+        strong.put(id, node.strong());
+        node.hints().forEach(target -> hints.add(new Held(id, target)));
+        AntiEntropy antiEntropy = node.antiEntropy();
+        long keys = antiEntropy.lastRound().keysRepaired();
+        String verified =
+                antiEntropy.neverVerified() > 0
+                        ? "not since startup or ring change"
+                        : antiEntropy.oldestVerifiedAt();
+        repairs.add(new Repair(id, partitions(node.unverified()), keys, verified));
     }
 
     /** Takes in that a member cannot be asked. */
     void addSilent(String id) {
-        repair.row(id, "no response", "-", "-");
+        repairs.add(new Repair(id, "no response", "-", "-"));
     }
 
-    private static String partitions(JsonNode unverified) {
+    private static String partitions(List<HintsDocument.Unverified> unverified) {
         if (unverified.isEmpty()) {
             return "none";
         }
-        List<String> named = new ArrayList<>();
-        for (JsonNode one : unverified) {
-            if (named.size() < NAMED_PARTITIONS) {
-                named.add(one.path("target").asText() + "/" + one.path("partition").asText());
-            }
-        }
+        List<String> named =
+                unverified.stream()
+                        .limit(NAMED_PARTITIONS)
+                        .map(one -> one.target() + "/" + one.partition())
+                        .toList();
         return unverified.size()
                 + ": "
                 + String.join(" ", named)
@@ -71,11 +64,56 @@ final class ReplicationDebt {
     }
 
     List<String> lines() {
-        List<String> lines = new ArrayList<>();
-        lines.addAll(anyHint ? hints.lines() : List.of("no hints"));
+        List<String> lines = new ArrayList<>(hints.isEmpty() ? List.of("no hints") : hintLines());
         lines.add("");
-        lines.addAll(repair.lines());
-        lines.addAll(strong.lines());
+        new Table<>(repairs)
+                .column("NODE", Repair::id)
+                .column("UNVERIFIED PARTITIONS", Repair::unverified)
+                .column("KEYS REPAIRED", Repair::keys)
+                .column("LAST FULL COMPARISON", Repair::verified)
+                .lines()
+                .forEach(lines::add);
+        if (strong.values().stream().anyMatch(one -> one != null && one.inUse())) {
+            lines.add("");
+            addStrongKeys(lines);
+        }
         return lines;
+    }
+
+    private List<String> hintLines() {
+        return new Table<>(hints)
+                .column("HINTS FOR", held -> held.hints().target())
+                .column("HELD BY", Held::holder)
+                .column("HINTS", held -> held.hints().hints())
+                .column("BYTES", held -> held.hints().bytes())
+                .column("OLDEST", held -> held.hints().oldestAgeSeconds() + " s")
+                .lines();
+    }
+
+    private void addStrongKeys(List<String> lines) {
+        new Table<>(List.copyOf(strong.keySet()))
+                .column("STRONG KEYS", id -> id)
+                .column("ROUNDS", figure(Strong::rounds))
+                .column("SECOND ROUNDS", figure(Strong::secondRounds))
+                .column("REFUSED", figure(Strong::refusedBallots))
+                .column("UNKNOWN", figure(Strong::unknownOutcomes))
+                .column("WAITING", figure(one -> one.status().waitingKeys()))
+                .column("UNREPAIRED", figure(one -> one.status().unrepairedKeys()))
+                .column("PARTITIONS TO LEARN", figure(one -> one.status().learningPartitions()))
+                .lines()
+                .forEach(lines::add);
+        strong.forEach((id, one) -> {
+            if (one != null && one.status().lostPartitions() > 0) {
+                lines.add(
+                        id
+                                + " finds too few replicas of "
+                                + one.status().lostPartitions()
+                                + " partitions; if they are permanently lost, see './coterie accept-loss --help'");
+            }
+        });
+    }
+
+    private Function<String, @Nullable Object> figure(Function<Strong, Object> field) {
+        return id -> Optional.ofNullable(strong.get(id)).map(field).orElse(null);
     }
 }

@@ -1,9 +1,7 @@
 package coterie.cli;
 
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import coterie.http.BackupSource;
+import coterie.http.document.ClusterDocument;
 import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
 import coterie.server.BackupFile;
@@ -112,17 +110,13 @@ final class RestoreCommand implements Subcommand {
         }
         Map<String, BackupSource.Horizon> horizons = new TreeMap<>();
         for (Map.Entry<String, String> member : members.entrySet()) {
-            horizons.put(
-                    member.getKey(),
-                    new JsonMapper()
-                            .readerFor(BackupSource.Horizon.class)
-                            .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-                            .readValue(any.at(member.getValue()).document("/v1/node/horizon")));
+            ApiClient.Answer horizon = any.at(member.getValue()).get("/v1/node/horizon");
+            horizons.put(member.getKey(), horizon.as(BackupSource.Horizon.class));
         }
-        for (JsonNode member : any.document("/v1/cluster").path("members")) {
+        for (ClusterDocument.Member member : any.status().members()) {
             // Only its absence keeps the others from forgetting more deletions before the folder is
             // used.
-            if (member.path("id").asText().equals(node) && member.path("reachable").asBoolean()) {
+            if (member.id().equals(node) && member.reachable()) {
                 throw new IOException(
                         node
                                 + " is running or stopped only recently: stop it, and wait until"

@@ -1,8 +1,6 @@
 package coterie.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import java.util.ArrayList;
-import java.util.List;
+import coterie.http.document.RingDocument;
 import picocli.CommandLine.Command;
 
 @Command(
@@ -10,31 +8,23 @@ import picocli.CommandLine.Command;
         description = "Prints the replicas of each partition.",
         footer = "coterie ring",
         mixinStandardHelpOptions = true)
-final class RingCommand extends DocumentCommand {
+final class RingCommand extends DocumentCommand<RingDocument> {
 
     RingCommand() {
-        super("/v1/cluster/ring");
+        super("/v1/cluster/ring", RingDocument.class);
     }
 
     @Override
-    void print(JsonNode ring, Console console) {
-        console.line("epoch " + ring.path("epoch").asText() + ", n " + ring.path("n").asText());
-        if (ring.hasNonNull("change")) {
-            console.line("under way: " + ProgressText.of(ring.get("change")));
+    void print(RingDocument ring, Console console) {
+        console.line("epoch " + ring.epoch() + ", n " + ring.n());
+        if (ring.change() != null) {
+            console.line("under way: " + ProgressText.of(ring.change()));
         }
-        Table table = new Table("PARTITION", "PREFERENCE LIST", "WRITES ALSO");
-        for (JsonNode partition : ring.path("partitions")) {
-            table.row(
-                    partition.path("id").asText(),
-                    names(partition.path("preferenceList")),
-                    names(partition.path("writesAlso")));
-        }
-        table.lines().forEach(console::line);
-    }
-
-    private static String names(JsonNode list) {
-        List<String> names = new ArrayList<>();
-        list.forEach(name -> names.add(name.asText()));
-        return String.join(" ", names);
+        new Table<>(ring.partitions())
+                .column("PARTITION", RingDocument.Partition::id)
+                .column("PREFERENCE LIST", one -> String.join(" ", one.preferenceList()))
+                .column("WRITES ALSO", one -> String.join(" ", one.writesAlso()))
+                .lines()
+                .forEach(console::line);
     }
 }

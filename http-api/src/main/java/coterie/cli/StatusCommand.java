@@ -1,6 +1,10 @@
 package coterie.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import coterie.http.document.ClusterDocument;
+import coterie.http.document.ClusterDocument.Member;
+import coterie.http.document.ClusterDocument.Transfer;
+import coterie.http.document.NodeDocument;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -13,47 +17,30 @@ import picocli.CommandLine.Command;
         },
         footer = "coterie status --url http://127.0.0.1:8102",
         mixinStandardHelpOptions = true)
-final class StatusCommand extends DocumentCommand {
+final class StatusCommand extends DocumentCommand<ClusterDocument> {
 
     StatusCommand() {
-        super("/v1/cluster");
+        super("/v1/cluster", ClusterDocument.class);
     }
 
     @Override
-    void print(JsonNode cluster, Console console) {
+    void print(ClusterDocument cluster, Console console) {
         health().forEach(console::line);
         console.line(
-                "cluster "
-                        + cluster.path("cluster").asText()
-                        + ", epoch "
-                        + cluster.path("epoch").asText()
-                        + ", "
-                        + cluster.path("partitions").asText()
-                        + " partitions");
-        Table table =
-                new Table(
-                        "ID",
-                        "STATE",
-                        "REACHABLE",
-                        "VOTER",
-                        "PARTITIONS",
-                        "WEIGHT",
-                        "ZONE",
-                        "HTTP",
-                        "PEER");
-        for (JsonNode member : cluster.path("members")) {
-            table.row(
-                    member.path("id").asText(),
-                    member.path("state").asText(),
-                    member.path("reachable").asBoolean() ? "yes" : "no",
-                    voter(cluster, member),
-                    member.path("partitions").asText(),
-                    member.path("weight").asText("-"),
-                    member.path("zone").asText("-"),
-                    member.path("http").asText("-"),
-                    member.path("peer").asText("-"));
-        }
-        table.lines().forEach(console::line);
+                "cluster %s, epoch %s, %s partitions"
+                        .formatted(cluster.cluster(), cluster.epoch(), cluster.partitions()));
+        new Table<>(cluster.members())
+                .column("ID", Member::id)
+                .column("STATE", Member::state)
+                .column("REACHABLE", member -> member.reachable() ? "yes" : "no")
+                .column("VOTER", member -> voter(cluster, member))
+                .column("PARTITIONS", Member::partitions)
+                .column("WEIGHT", Member::weight)
+                .column("ZONE", Member::zone)
+                .column("HTTP", Member::http)
+                .column("PEER", Member::peer)
+                .lines()
+                .forEach(console::line);
         change(cluster).forEach(console::line);
         console.line("");
         debt(cluster).lines().forEach(console::line);
@@ -61,6 +48,7 @@ final class StatusCommand extends DocumentCommand {
 
     /** The verdict, then its causes with what to do about each. */
     private List<String> health() {
+        // Not read as Safety, whose enum would reject a verdict that only a newer node knows.
         JsonNode safety;
         try {
             safety = client().document("/v1/cluster/safety");
@@ -72,50 +60,46 @@ final class StatusCommand extends DocumentCommand {
         return lines;
     }
 
-    private static String voter(JsonNode cluster, JsonNode member) {
-        if (member.path("id").equals(cluster.path("leader"))) {
+    private static String voter(ClusterDocument cluster, Member member) {
+        if (member.id().equals(cluster.leader())) {
             return "leads";
         }
-        return member.path("voter").asBoolean() ? "yes" : "no";
+        return member.voter() ? "yes" : "no";
     }
 
     /** What is under way, and what a change has left to do. */
-    private static List<String> change(JsonNode cluster) {
+    private static List<String> change(ClusterDocument cluster) {
         List<String> lines = new ArrayList<>();
-        if (cluster.hasNonNull("change")) {
+        if (cluster.change() != null) {
             lines.add("");
-            lines.add("under way: " + ProgressText.of(cluster.get("change")));
+            lines.add("under way: " + ProgressText.of(cluster.change()));
         }
-        if (!cluster.path("transfers").isEmpty()) {
-            Table table = new Table("PARTITION", "FROM", "TO", "KEYS SENT", "OF");
-            for (JsonNode transfer : cluster.path("transfers")) {
-                table.row(
-                        transfer.path("partition").asText(),
-                        transfer.path("from").asText(),
-                        transfer.path("to").asText(),
-                        transfer.path("keysSent").asText(),
-                        transfer.path("keysTotal").asText());
-            }
-            lines.addAll(table.lines());
+        if (!cluster.transfers().isEmpty()) {
+            new Table<>(cluster.transfers())
+                    .column("PARTITION", Transfer::partition)
+                    .column("FROM", Transfer::from)
+                    .column("TO", Transfer::to)
+                    .column("KEYS SENT", Transfer::keysSent)
+                    .column("OF", Transfer::keysTotal)
+                    .lines()
+                    .forEach(lines::add);
         }
-        if (!cluster.path("dropping").isEmpty()) {
-            List<String> names = new ArrayList<>();
-            cluster.path("dropping").forEach(name -> names.add(name.asText()));
+        if (!cluster.dropping().isEmpty()) {
             lines.add("");
-            lines.add("dropping what they hold no longer: " + String.join(" ", names));
+            lines.add("dropping what they hold no longer: " + String.join(" ", cluster.dropping()));
         }
         return lines;
     }
 
-    private ReplicationDebt debt(JsonNode cluster) {
+    private ReplicationDebt debt(ClusterDocument cluster) {
         ApiClient any = client();
         ReplicationDebt debt = new ReplicationDebt();
-        for (JsonNode member : cluster.path("members")) {
-            String id = member.path("id").asText();
-            String address = member.path("http").asText();
+        for (Member member : cluster.members()) {
+            String id = member.id();
+            String address = member.http();
             try {
-                if (member.path("reachable").asBoolean() && member.hasNonNull("http")) {
-                    debt.add(id, any.at(address).document("/v1/node"));
+                if (member.reachable() && address != null) {
+                    debt.add(id, any.at(address).get("/v1/node").as(NodeDocument.class));
                 } else {
                     debt.addSilent(id);
                 }

@@ -2,39 +2,34 @@ package coterie.cli;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Text in columns, each as wide as its widest cell. */
-final class Table {
+final class Table<T> {
 
-    private final List<List<String>> rows = new ArrayList<>();
+    private final List<T> rows;
+    private final List<StringBuilder> lines;
 
-    Table(String... head) {
-        row(head);
+    Table(List<T> rows) {
+        this.rows = rows;
+        this.lines = Stream.generate(StringBuilder::new).limit(rows.size() + 1L).toList();
     }
 
-    void row(String... cells) {
-        rows.add(List.of(cells));
+    /** Adds a column. A null cell is shown as a dash. */
+    Table<T> column(String head, Function<T, @Nullable Object> cell) {
+        List<String> cells = new ArrayList<>(List.of(head));
+        rows.forEach(row -> cells.add(Objects.toString(cell.apply(row), "-")));
+        int width = cells.stream().mapToInt(String::length).max().orElseThrow() + 2;
+        for (int i = 0; i < cells.size(); i++) {
+            lines.get(i).append(cells.get(i)).repeat(' ', width - cells.get(i).length());
+        }
+        return this;
     }
 
     List<String> lines() {
-        int columns = rows.getFirst().size();
-        int[] widths = new int[columns];
-        for (List<String> row : rows) {
-            for (int i = 0; i < row.size(); i++) {
-                widths[i] = Math.max(widths[i], row.get(i).length());
-            }
-        }
-        return rows.stream().map(row -> line(row, widths)).toList();
-    }
-
-    private static String line(List<String> row, int[] widths) {
-        StringBuilder line = new StringBuilder();
-        for (int i = 0; i < row.size(); i++) {
-            line.append(row.get(i));
-            if (i + 1 < row.size()) {
-                line.append(" ".repeat(widths[i] - row.get(i).length() + 2));
-            }
-        }
-        return line.toString().stripTrailing();
+        return lines.stream().map(line -> line.toString().stripTrailing()).toList();
     }
 }

@@ -1,7 +1,8 @@
 package coterie.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import coterie.http.document.TokensDocument;
+import coterie.http.document.TokensDocument.Holder;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -68,14 +69,10 @@ final class TokenCommand {
             byte[] body =
                     new JsonMapper()
                             .writeValueAsBytes(Map.of("roles", roles, "certificate", certificate));
-            JsonNode made =
-                    KeyPages.parse(
-                            client.client()
-                                    .request("PUT", path(name), Map.of(), body)
-                                    .successful()
-                                    .body());
-            if (made.has("token")) {
-                System.out.println(made.get("token").asText());
+            Holder made =
+                    client.client().request("PUT", path(name), Map.of(), body).as(Holder.class);
+            if (made.token() != null) {
+                System.out.println(made.token());
             }
             return 0;
         }
@@ -89,25 +86,22 @@ final class TokenCommand {
             },
             footer = "coterie token list",
             mixinStandardHelpOptions = true)
-    static final class ListAll extends DocumentCommand {
+    static final class ListAll extends DocumentCommand<TokensDocument> {
 
         ListAll() {
-            super("/v1/tokens");
+            super("/v1/tokens", TokensDocument.class);
         }
 
         @Override
-        void print(JsonNode document, Console console) {
-            Table table = new Table("NAME", "KIND", "ROLES");
-            for (JsonNode token : document.path("tokens")) {
-                int previous = token.path("previous").asInt();
-                table.row(
-                        token.path("name").asText(),
-                        token.path("kind").asText() + (previous == 0 ? "" : "+" + previous),
-                        String.join(
-                                " ",
-                                token.path("roles").valueStream().map(JsonNode::asText).toList()));
-            }
-            table.lines().forEach(console::line);
+        void print(TokensDocument document, Console console) {
+            new Table<>(document.tokens())
+                    .column("NAME", Holder::name)
+                    .column(
+                            "KIND",
+                            one -> one.kind() + (one.previous() == 0 ? "" : "+" + one.previous()))
+                    .column("ROLES", one -> String.join(" ", one.roles()))
+                    .lines()
+                    .forEach(console::line);
         }
     }
 
@@ -135,7 +129,7 @@ final class TokenCommand {
         public Integer call() {
             ApiClient api = client.client();
             ApiClient.Answer rotated = api.request("POST", path(name) + "/rotate", Map.of(), null);
-            System.out.println(KeyPages.parse(rotated.successful().body()).path("token").asText());
+            System.out.println(rotated.as(Holder.class).token());
             // If the new token could not be written, the previous one must stay.
             Console.check();
             if (!keepsPrevious) {

@@ -3,6 +3,8 @@ package coterie.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -49,27 +51,13 @@ final class TopCommand implements Subcommand {
         for (long shown = 0; shown < count; shown++) {
             Thread.sleep(interval);
             Map<String, Scrape> now = scrape(any, members);
-            Table table =
-                    new Table(
-                            "NODE",
-                            "STATE",
-                            "READS/S",
-                            "WRITES/S",
-                            "5XX/S",
-                            "429/S",
-                            "P50 MS",
-                            "P99 MS",
-                            "CLIENTS",
-                            "KEYS",
-                            "HINTS",
-                            "CPU %",
-                            "HEAP MB");
+            List<Row> rows = new ArrayList<>();
             for (String id : members.keySet()) {
-                table.row(row(id, before.get(id), now.get(id)));
+                rows.add(Row.of(id, before.get(id), now.get(id)));
             }
             System.out.print(
                     ChangeWatch.isTerminal() ? "\u001b[H\u001b[2J" : shown > 0 ? "\n" : "");
-            table.lines().forEach(System.out::println);
+            lines(rows).forEach(System.out::println);
             Console.check();
             before = now;
         }
@@ -97,36 +85,53 @@ final class TopCommand implements Subcommand {
         return scrapes;
     }
 
-    static String[] row(String id, @Nullable Scrape before, @Nullable Scrape now) {
-        Scrape grown = before == null || now == null ? new Scrape(Map.of()) : now.since(before);
-        double seconds = grown.sum("process_uptime_seconds", "");
-        if (now == null || seconds <= 0) {
-            return new String[] {id, now == null ? "silent" : "back"};
+    static List<String> lines(List<Row> rows) {
+        return new Table<>(rows)
+                .column("NODE", Row::id)
+                .column("STATE", Row::state)
+                .column("READS/S", row -> row.rate(OPERATIONS, "\"(strong-)?(get|list|snapshot)"))
+                .column(
+                        "WRITES/S",
+                        row -> row.rate(OPERATIONS, "\"(strong-)?(put|delete|transaction|lock)"))
+                .column("5XX/S", row -> row.rate("coterie_http_requests_seconds_count", "5xx"))
+                .column("429/S", row -> row.rate("coterie_http_overloaded_total", ""))
+                .column("P50 MS", row -> row.millis(0.5))
+                .column("P99 MS", row -> row.millis(0.99))
+                .column("CLIENTS", row -> row.level("coterie_http_connections", "", 1))
+                .column("KEYS", row -> row.level("coterie_storage_keys", "", 1))
+                .column("HINTS", row -> row.level("coterie_hints", "", 1))
+                .column("CPU %", row -> row.level("process_cpu_usage", "", 100))
+                .column("HEAP MB", row -> row.level("jvm_memory_used_bytes", "\"heap", 1e-6))
+                .lines();
+    }
+
+    /** A member's metrics and their growth. Without a measured interval, its figures are blank. */
+    record Row(String id, @Nullable Scrape now, Scrape grown, double seconds) {
+
+        static Row of(String id, @Nullable Scrape before, @Nullable Scrape now) {
+            Scrape grown = before == null || now == null ? new Scrape(Map.of()) : now.since(before);
+            return new Row(id, now, grown, grown.sum("process_uptime_seconds", ""));
         }
-        return new String[] {
-            id,
-            now.sum("coterie_ready", "") > 0 ? "ready" : "not-ready",
-            whole(grown.sum(OPERATIONS, "\"(strong-)?(get|list|snapshot)") / seconds),
-            whole(grown.sum(OPERATIONS, "\"(strong-)?(put|delete|transaction|lock)") / seconds),
-            whole(grown.sum("coterie_http_requests_seconds_count", "5xx") / seconds),
-            whole(grown.sum("coterie_http_overloaded_total", "") / seconds),
-            millis(grown.quantile(0.5)),
-            millis(grown.quantile(0.99)),
-            whole(now.sum("coterie_http_connections", "")),
-            whole(now.sum("coterie_storage_keys", "")),
-            whole(now.sum("coterie_hints", "")),
-            whole(100 * now.sum("process_cpu_usage", "")),
-            whole(now.sum("jvm_memory_used_bytes", "\"heap") / 1e6)
-        };
-    }
 
-    private static String whole(double number) {
-        return Long.toString(Math.round(number));
-    }
+        String state() {
+            if (now == null || seconds <= 0) {
+                return now == null ? "silent" : "back";
+            }
+            return now.sum("coterie_ready", "") > 0 ? "ready" : "not-ready";
+        }
 
-    private static String millis(double seconds) {
-        return Double.isNaN(seconds)
-                ? "-"
-                : Double.toString(seconds * 1_000).replaceFirst("\\.0$", "");
+        Object rate(String name, String labels) {
+            return seconds <= 0 ? "" : Math.round(grown.sum(name, labels) / seconds);
+        }
+
+        Object level(String name, String labels, double factor) {
+            return now == null || seconds <= 0 ? "" : Math.round(factor * now.sum(name, labels));
+        }
+
+        String millis(double share) {
+            double bound = grown.quantile(share) * 1_000;
+            String text = Double.isNaN(bound) ? "-" : Double.toString(bound);
+            return seconds <= 0 ? "" : text.replaceFirst("\\.0$", "");
+        }
     }
 }

@@ -2,6 +2,7 @@ package coterie.console;
 
 import com.fasterxml.jackson.annotation.JsonValue;
 import coterie.console.MemberReports.Answer;
+import coterie.http.document.HintsDocument;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.StrongStatus;
 import coterie.replication.repair.AntiEntropyStatus;
@@ -55,7 +56,7 @@ public record Safety(
     public record Node(
             String id,
             String state,
-            List<SafetyReport.Hints> hints,
+            List<HintsDocument.Target> hints,
             @Nullable AntiEntropyStatus antiEntropy) {}
 
     /**
@@ -261,7 +262,7 @@ public record Safety(
         if (report.full()) {
             degraded.accept(" has a full disk and rejects writes. Add disk space, or delete data.");
         }
-        for (SafetyReport.Hints hints : report.hints()) {
+        for (HintsDocument.Target hints : report.hints()) {
             degraded.accept(
                     " holds "
                             + count(hints.hints(), "hint")

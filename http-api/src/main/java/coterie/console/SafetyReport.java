@@ -1,5 +1,6 @@
 package coterie.console;
 
+import coterie.http.document.HintsDocument;
 import coterie.replication.api.StrongStatus;
 import coterie.replication.repair.AntiEntropyStatus;
 import java.util.List;
@@ -20,7 +21,7 @@ public record SafetyReport(
         boolean full,
         Set<Integer> stoppedPartitions,
         long divergedUpdates,
-        List<Hints> hints,
+        List<HintsDocument.Target> hints,
         Map<String, Set<Integer>> unverified,
         Map<Integer, Long> comparedAtMillis,
         AntiEntropyStatus antiEntropy,
@@ -30,7 +31,4 @@ public record SafetyReport(
     public static final MemberReports.Topic<SafetyReport> TOPIC =
             new MemberReports.Topic<>(
                     "safety", SafetyReport.class, Map.of("awaitedMembers", List.of()));
-
-    /** The writes that it keeps for another member. */
-    public record Hints(String target, long hints, long bytes, long oldestAgeSeconds) {}
 }

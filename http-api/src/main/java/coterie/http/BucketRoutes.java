@@ -12,7 +12,6 @@ import coterie.replication.cluster.ClusterView;
 import coterie.storage.StoredRecord;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 
@@ -55,20 +54,16 @@ final class BucketRoutes {
         document.put("n", properties.n());
         document.put("r", count(properties.r()));
         document.put("w", count(properties.w()));
-        document.put("quorum", properties.kind().name().toLowerCase(Locale.ROOT));
-        document.put("conflict", conflict(properties.conflict()));
+        document.put("quorum", Json.label(properties.kind()));
+        document.put("conflict", Json.label(properties.conflict()));
         return document;
     }
 
     private static Object count(Count count) {
         return switch (count) {
             case Count.Exactly exactly -> exactly.value();
-            case Count.Word word -> word.name().toLowerCase(Locale.ROOT);
+            case Count.Word word -> Json.label(word);
         };
-    }
-
-    private static String conflict(Conflict conflict) {
-        return conflict.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
     /** Has other properties agreed on. */
@@ -176,15 +171,11 @@ final class BucketRoutes {
             return standard;
         }
         for (E choice : choices) {
-            String text = choice.name().toLowerCase(Locale.ROOT).replace('_', '-');
-            if (given.isTextual() && given.textValue().equals(text)) {
+            if (given.isTextual() && given.textValue().equals(Json.label(choice))) {
                 return choice;
             }
         }
-        List<String> allowed =
-                choices.stream()
-                        .map(choice -> choice.name().toLowerCase(Locale.ROOT).replace('_', '-'))
-                        .toList();
+        List<String> allowed = choices.stream().map(Json::label).toList();
         throw wrong(name, given, String.join(" or ", allowed));
     }
 

@@ -1,5 +1,7 @@
 package coterie.http;
 
+import coterie.http.document.ChangeDocument;
+import coterie.http.document.ClusterDocument;
 import coterie.replication.cluster.ClusterView;
 import coterie.replication.message.TransferStatus;
 import coterie.ring.MemberState;
@@ -8,10 +10,7 @@ import coterie.ring.Undertaking;
 import coterie.telemetry.Meters;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.ToIntFunction;
@@ -39,18 +38,18 @@ final class ChangeProgress {
     private record UnderWay(Membership membership, Undertaking change, StepProgress step) {}
 
     /** What is under way, how far it is, and for whom it waits; or null. */
-    @Nullable Map<String, @Nullable Object> change() {
+    ChangeDocument.@Nullable InProgress change() {
         UnderWay now = underWay();
         if (now == null) {
             return null;
         }
         boolean isCancelled = now.change().isCancelled();
-        Map<String, @Nullable Object> document = RingPlan.of(now.change().change());
-        document.put("step", RingPlan.step(now.membership()));
-        document.put("cancelled", isCancelled);
-        document.put("progress", isCancelled ? null : now.step().document(nanos.getAsLong()));
-        document.put("waitsFor", waitsFor(now.step()));
-        return document;
+        return new ChangeDocument.InProgress(
+                ChangeDocument.of(now.change().change()),
+                RingPlan.step(now.membership()),
+                isCancelled,
+                isCancelled ? null : now.step().document(nanos.getAsLong()),
+                waitsFor(now.step()));
     }
 
     /** As far as the one that leads has told; it does not go back within a step. */
@@ -73,18 +72,14 @@ final class ChangeProgress {
     }
 
     /** Those without whom the step does not end, of whom this node hears nothing. */
-    private List<Object> waitsFor(StepProgress step) {
-        List<Object> silent = new ArrayList<>();
+    private List<ChangeDocument.Blocker> waitsFor(StepProgress step) {
+        List<ChangeDocument.Blocker> silent = new ArrayList<>();
         step.waitsFor()
                 .forEach((member, need) -> {
                     if (!member.equals(cluster.self()) && !cluster.isReachable(member)) {
-                        Map<String, Object> document = new LinkedHashMap<>();
-                        document.put("member", member.value());
-                        document.put("to", need.name().toLowerCase(Locale.ROOT).replace('_', '-'));
-                        document.put(
-                                "silentSeconds",
-                                TimeUnit.NANOSECONDS.toSeconds(cluster.silentNanos(member)));
-                        silent.add(document);
+                        String to = Json.label(need);
+                        long seconds = TimeUnit.NANOSECONDS.toSeconds(cluster.silentNanos(member));
+                        silent.add(new ChangeDocument.Blocker(member.value(), to, seconds));
                     }
                 });
         return silent;
@@ -102,18 +97,17 @@ final class ChangeProgress {
     }
 
     /** What is being copied now. */
-    List<Object> transfers() {
-        List<Object> transfers = new ArrayList<>();
-        for (TransferStatus.Running running : told().running()) {
-            Map<String, Object> document = new LinkedHashMap<>();
-            document.put("partition", running.partition().value());
-            document.put("from", running.from().value());
-            document.put("to", running.to().value());
-            document.put("keysSent", running.keysSent());
-            document.put("keysTotal", running.keysTotal());
-            transfers.add(document);
-        }
-        return transfers;
+    List<ClusterDocument.Transfer> transfers() {
+        return told().running().stream().map(ChangeProgress::transfer).toList();
+    }
+
+    private static ClusterDocument.Transfer transfer(TransferStatus.Running running) {
+        return new ClusterDocument.Transfer(
+                running.partition().value(),
+                running.from().value(),
+                running.to().value(),
+                running.keysSent(),
+                running.keysTotal());
     }
 
     /** Shows it as metrics. */
@@ -162,7 +156,7 @@ final class ChangeProgress {
                             Collections.frequency(
                                     cluster.agreed().membership().states().values(), state),
                     "state",
-                    state.name().toLowerCase(Locale.ROOT));
+                    Json.label(state));
         }
     }
 }

@@ -1,5 +1,7 @@
 package coterie.http;
 
+import coterie.http.document.ClusterDocument;
+import coterie.http.document.RingDocument;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.cluster.AgreementView;
 import coterie.replication.cluster.ClusterChanges;
@@ -18,35 +20,19 @@ import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /v1/cluster} and below, as far as it reads. */
-final class ClusterRoutes {
-
-    private final ClusterView cluster;
-    private final ClusterId clusterId;
-    private final MemberAddresses addresses;
-    private final ClusterChanges changes;
-    private final ChangeProgress progress;
-
-    ClusterRoutes(
-            ClusterView cluster,
-            ClusterChanges changes,
-            ClusterId clusterId,
-            MemberAddresses addresses,
-            ChangeProgress progress) {
-        this.cluster = cluster;
-        this.changes = changes;
-        this.clusterId = clusterId;
-        this.addresses = addresses;
-        this.progress = progress;
-    }
+record ClusterRoutes(
+        ClusterView cluster,
+        ClusterChanges changes,
+        ClusterId clusterId,
+        MemberAddresses addresses,
+        ChangeProgress progress) {
 
     /** How many members may hold partitions. */
     static int claimants(ClusterView cluster) {
@@ -59,44 +45,46 @@ final class ClusterRoutes {
     }
 
     /** The members, and how this node sees them. */
-    void cluster(HttpExchange exchange) {
+    void status(HttpExchange exchange) {
         Ring ring = cluster.ring();
-        Map<String, @Nullable Object> document = new LinkedHashMap<>();
         ClusterId own = cluster.agreed().id();
-        document.put("cluster", (own == null ? clusterId : own).value());
-        document.put("epoch", ring.epoch().value());
-        document.put("partitions", ring.partitioner().partitions());
         AgreementView agreement = changes.agreement();
         NodeId leader = agreement.leader();
-        document.put("leader", leader == null ? null : leader.value());
         Membership membership = cluster.agreed().membership();
-        document.put("members", members(ring, membership, agreement));
-        document.put("change", progress.change());
-        document.put("dropping", names(membership.dropping().keySet()));
-        document.put("transfers", progress.transfers());
+        ClusterDocument document =
+                new ClusterDocument(
+                        (own == null ? clusterId : own).value(),
+                        ring.epoch().value(),
+                        ring.partitioner().partitions(),
+                        leader == null ? null : leader.value(),
+                        members(ring, membership, agreement),
+                        progress.change(),
+                        names(membership.dropping().keySet()),
+                        progress.transfers());
         exchange.json(200, document);
     }
 
     /** All of them, those that come or go among them. */
-    private List<Object> members(Ring ring, Membership membership, AgreementView agreement) {
+    private List<ClusterDocument.Member> members(
+            Ring ring, Membership membership, AgreementView agreement) {
         Map<NodeId, Integer> owned = new TreeMap<>();
         ring.owners().forEach(owner -> owned.merge(owner, 1, Integer::sum));
-        List<Object> members = new ArrayList<>();
+        List<ClusterDocument.Member> members = new ArrayList<>();
         membership
                 .states()
                 .forEach((id, state) -> {
                     Member member = membership.member(id);
-                    Map<String, @Nullable Object> document = new LinkedHashMap<>();
-                    document.put("id", id.value());
-                    document.put("http", addresses.http(id));
-                    document.put("peer", addresses.peer(id));
-                    document.put("zone", member == null ? null : zone(member));
-                    document.put("weight", member == null ? null : member.weight());
-                    document.put("state", state.name().toLowerCase(Locale.ROOT));
-                    document.put("voter", agreement.voters().contains(id));
-                    document.put("reachable", id.equals(cluster.self()) || cluster.isReachable(id));
-                    document.put("partitions", owned.getOrDefault(id, 0));
-                    members.add(document);
+                    members.add(
+                            new ClusterDocument.Member(
+                                    id.value(),
+                                    addresses.http(id),
+                                    addresses.peer(id),
+                                    member == null ? null : zone(member),
+                                    member == null ? null : member.weight(),
+                                    Json.label(state),
+                                    agreement.voters().contains(id),
+                                    id.equals(cluster.self()) || cluster.isReachable(id),
+                                    owned.getOrDefault(id, 0)));
                 });
         return members;
     }
@@ -113,23 +101,17 @@ final class ClusterRoutes {
         Topology topology = cluster.topology();
         Ring ring = topology.reads();
         int n = Math.min(BucketProperties.DEFAULT.n(), claimants(cluster));
-        List<Object> partitions = new ArrayList<>();
+        List<RingDocument.Partition> partitions = new ArrayList<>();
         for (PartitionId partition : ring.partitioner().all()) {
-            Map<String, Object> document = new LinkedHashMap<>();
-            document.put("id", partition.value());
-            document.put("preferenceList", names(ring.preferenceList(partition, n).primaries()));
             List<PreferenceList> lists = topology.writeLists(partition, n);
-            if (lists.size() > 1) {
-                document.put("writesAlso", names(lists.getLast().primaries()));
-            }
-            partitions.add(document);
+            partitions.add(
+                    new RingDocument.Partition(
+                            partition.value(),
+                            names(ring.preferenceList(partition, n).primaries()),
+                            lists.size() > 1 ? names(lists.getLast().primaries()) : List.of()));
         }
-        Map<String, @Nullable Object> document = new LinkedHashMap<>();
-        document.put("epoch", ring.epoch().value());
-        document.put("n", n);
-        document.put("change", progress.change());
-        document.put("partitions", partitions);
-        exchange.json(200, document);
+        exchange.json(
+                200, new RingDocument(ring.epoch().value(), n, progress.change(), partitions));
     }
 
     /** Who holds a key. */
@@ -152,12 +134,13 @@ final class ClusterRoutes {
                 ring.preferenceList(
                         partition,
                         n(cluster, parameters.get("n"), cluster.agreed().bucket(bucket)));
-        Map<String, Object> document = new LinkedHashMap<>();
-        document.put("epoch", ring.epoch().value());
-        document.put("partition", partition.value());
-        document.put("primaries", names(list.primaries()));
-        document.put("fallbacks", names(list.fallbacks()));
-        exchange.json(200, document);
+        exchange.json(
+                200,
+                new RingDocument.Replicas(
+                        ring.epoch().value(),
+                        partition.value(),
+                        names(list.primaries()),
+                        names(list.fallbacks())));
     }
 
     private static byte[] required(Map<String, byte[]> parameters, String name) {

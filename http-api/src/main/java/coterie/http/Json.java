@@ -11,6 +11,7 @@ import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.Locale;
 import java.util.regex.Pattern;
 
 /** Small documents as JSON, and the question whether a text is JSON. */
@@ -36,7 +37,7 @@ final class Json {
 
     private Json() {}
 
-    /** The bytes of a document made of maps, lists, texts and numbers. */
+    /** The bytes of a document made of records, maps, lists, texts and numbers. */
     static byte[] bytes(Object document) {
         try {
             return MAPPER.writeValueAsBytes(document);
@@ -61,6 +62,11 @@ final class Json {
             throw RequestRefused.badRequest("the body must be a JSON object");
         }
         return read;
+    }
+
+    /** A constant as documents spell it, such as {@code hand-over}. */
+    static String label(Enum<?> constant) {
+        return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
     /** Why a body is refused that the parser could not read. */

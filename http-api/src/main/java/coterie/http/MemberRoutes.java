@@ -1,6 +1,7 @@
 package coterie.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import coterie.http.document.PlanDocument;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.agreed.Applied;
 import coterie.replication.agreed.Command;
@@ -19,7 +20,6 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * {@code /v1/cluster/members/{id}}, {@code …/cancel} and {@code …/accept-loss}: how operators
@@ -48,7 +48,7 @@ final class MemberRoutes {
     /** Makes the document that tells of what was granted, and hands it over on any thread. */
     @FunctionalInterface
     private interface Plan {
-        void make(AgreedState after, Consumer<Map<String, @Nullable Object>> ready);
+        void make(AgreedState after, Consumer<PlanDocument> ready);
     }
 
     /** How a request is to be taken, whatever it asks for. */

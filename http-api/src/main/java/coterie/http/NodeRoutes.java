@@ -1,5 +1,6 @@
 package coterie.http;
 
+import coterie.http.document.NodeDocument;
 import coterie.ring.NodeId;
 import coterie.storage.StorageStatistics;
 import coterie.telemetry.Meters;
@@ -7,7 +8,6 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.vertx.core.http.HttpHeaders;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.ToDoubleFunction;
@@ -106,35 +106,33 @@ final class NodeRoutes {
         status.storage(shards -> repair.refresh(exchange, () -> exchange.json(200, node(shards))));
     }
 
-    private Map<String, Object> node(List<StorageStatistics> shards) {
-        Map<String, Object> document = new LinkedHashMap<>();
-        document.put("id", self.value());
-        document.put("version", status.version());
-        document.put("pid", ProcessHandle.current().pid());
-        document.put("uptimeSeconds", status.uptime().toSeconds());
-        document.put("ready", gate.closedBecause() == null);
-        document.put("storage", storage(shards));
-        document.put("operations", meter.served());
-        document.put("hints", repair.targets());
-        document.put("unverified", repair.unverified());
-        document.put("antiEntropy", repair.comparisons());
-        document.put("strong", strong.document(registry));
-        return document;
+    private NodeDocument node(List<StorageStatistics> shards) {
+        return new NodeDocument(
+                self.value(),
+                status.version(),
+                ProcessHandle.current().pid(),
+                status.uptime().toSeconds(),
+                gate.closedBecause() == null,
+                storage(shards),
+                meter.served(),
+                repair.targets(),
+                repair.unverified(),
+                repair.comparisons(),
+                strong.document(registry));
     }
 
-    private static Map<String, Object> storage(List<StorageStatistics> shards) {
-        Map<String, Object> storage = new LinkedHashMap<>();
-        storage.put("keys", sum(shards, StorageStatistics::keys));
-        storage.put("bytes", sum(shards, StorageStatistics::usedBytes));
-        storage.put("mapSize", sum(shards, StorageStatistics::mapBytes));
-        storage.put("reads", sum(shards, StorageStatistics::reads));
-        storage.put("updates", sum(shards, StorageStatistics::updates));
-        storage.put("commits", sum(shards, StorageStatistics::commits));
-        storage.put("damagedRecords", sum(shards, StorageStatistics::damagedRecords));
-        storage.put("divergedUpdates", sum(shards, StorageStatistics::divergedUpdates));
-        storage.put("full", shards.stream().anyMatch(StorageStatistics::full));
-        storage.put("shards", shards.size());
-        return storage;
+    private static NodeDocument.Storage storage(List<StorageStatistics> shards) {
+        return new NodeDocument.Storage(
+                sum(shards, StorageStatistics::keys),
+                sum(shards, StorageStatistics::usedBytes),
+                sum(shards, StorageStatistics::mapBytes),
+                sum(shards, StorageStatistics::reads),
+                sum(shards, StorageStatistics::updates),
+                sum(shards, StorageStatistics::commits),
+                sum(shards, StorageStatistics::damagedRecords),
+                sum(shards, StorageStatistics::divergedUpdates),
+                shards.stream().anyMatch(StorageStatistics::full),
+                shards.size());
     }
 
     private static long sum(

@@ -1,17 +1,16 @@
 package coterie.http;
 
-import coterie.console.SafetyReport;
+import coterie.http.document.HintsDocument;
+import coterie.http.document.HintsDocument.Unverified;
+import coterie.http.document.NodeDocument;
 import coterie.replication.cluster.ClusterView;
-import coterie.replication.repair.AntiEntropyStatus;
 import coterie.replication.repair.PeerExchange;
 import coterie.ring.NodeId;
 import coterie.storage.HintCount;
 import coterie.storage.Owed;
 import coterie.telemetry.Meters;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -35,32 +34,17 @@ final class RepairRoutes {
         this.hintGauges = new HintGauges(cluster, status, meters);
     }
 
-    /** A partition of which a node may lack something that no hint will bring it. */
-    private record Unverified(NodeId target, int partition) implements Comparable<Unverified> {
-
-        private static final Comparator<Unverified> ORDER =
-                Comparator.comparing(Unverified::target).thenComparingInt(Unverified::partition);
-
-        @Override
-        public int compareTo(Unverified other) {
-            return ORDER.compare(this, other);
-        }
-    }
-
     /** The hints held here per target, and what no hint covers. */
     void hints(HttpExchange exchange) {
-        Map<String, Object> document = new LinkedHashMap<>();
-        document.put("targets", targets());
-        document.put("unverified", unverified());
-        exchange.json(200, document);
+        exchange.json(200, new HintsDocument(targets(), unverified()));
     }
 
     /** One entry for each target of a hint. */
-    List<SafetyReport.Hints> targets() {
+    List<HintsDocument.Target> targets() {
         long now = status.wallMillis();
         return status.hints().stream()
                 .map(count ->
-                        new SafetyReport.Hints(
+                        new HintsDocument.Target(
                                 count.target().value(),
                                 count.hints(),
                                 count.bytes(),
@@ -74,54 +58,34 @@ final class RepairRoutes {
     }
 
     /** One entry for each node and partition that only a comparison of replicas can clear. */
-    List<Map<String, Object>> unverified() {
-        List<Map<String, Object>> documents = new ArrayList<>();
-        for (Unverified unverified : whatIsUnverified()) {
-            Map<String, Object> document = new LinkedHashMap<>();
-            document.put("target", unverified.target().value());
-            document.put("partition", unverified.partition());
-            documents.add(document);
-        }
-        return documents;
-    }
-
-    /** The same, as the partitions of each node. */
-    Map<String, Set<Integer>> unverifiedByMember() {
-        Map<String, Set<Integer>> all = new TreeMap<>();
-        for (Unverified one : whatIsUnverified()) {
-            all.computeIfAbsent(one.target().value(), _ -> new TreeSet<>()).add(one.partition());
-        }
-        return all;
-    }
-
-    private SortedSet<Unverified> whatIsUnverified() {
-        SortedSet<Unverified> all = new TreeSet<>();
+    List<Unverified> unverified() {
+        SortedSet<Unverified> all =
+                new TreeSet<>(
+                        Comparator.comparing(Unverified::target)
+                                .thenComparingInt(Unverified::partition));
         for (Owed owed : status.owed()) {
             NodeId target =
                     switch (owed.reason()) {
                         case MISSED_HINT -> owed.peer();
                         case EMPTY_START -> self;
                     };
-            all.add(new Unverified(target, owed.partition().value()));
+            all.add(new Unverified(target.value(), owed.partition().value()));
+        }
+        return List.copyOf(all);
+    }
+
+    /** The same, as the partitions of each node. */
+    Map<String, Set<Integer>> unverifiedByMember() {
+        Map<String, Set<Integer>> all = new TreeMap<>();
+        for (Unverified one : unverified()) {
+            all.computeIfAbsent(one.target(), _ -> new TreeSet<>()).add(one.partition());
         }
         return all;
     }
 
     /** How the last round stands. */
     void antiEntropy(HttpExchange exchange) {
-        exchange.json(200, round());
-    }
-
-    private Map<String, @Nullable Object> round() {
-        AntiEntropyStatus round = status.antiEntropy();
-        Map<String, @Nullable Object> document = new LinkedHashMap<>();
-        document.put("round", round.round());
-        document.put("running", round.running());
-        document.put("exchangesDone", round.exchangesDone());
-        document.put("exchangesTotal", round.exchangesTotal());
-        document.put("keysRepaired", round.keysRepaired());
-        document.put("falseRepairs", round.falseRepairs());
-        return document;
+        exchange.json(200, status.antiEntropy());
     }
 
     /** Begins a round, also where none begin by themselves. */
@@ -141,36 +105,25 @@ final class RepairRoutes {
     }
 
     /** The state of anti-entropy as it was at the last {@link #refresh}, pair by pair. */
-    Map<String, @Nullable Object> comparisons() {
+    NodeDocument.AntiEntropy comparisons() {
         RepairStatus.Comparisons comparisons = latest;
         long never = comparisons.neverVerified();
-        long oldest = comparisons.oldestVerifiedAtMillis();
-        Map<String, @Nullable Object> document = round();
-        document.put(
-                "trees",
-                Map.of(
-                        "trusted",
-                        comparisons.trustedTrees(),
-                        "rebuilding",
-                        comparisons.untrustedTrees()));
-        document.put("oldestVerifiedAt", never > 0 ? null : time(oldest));
-        document.put("neverVerified", never);
-        document.put("backgroundBytesPerSecond", status.backgroundBytesPerSecond());
-        document.put(
-                "exchanges", comparisons.exchanges().stream().map(RepairRoutes::pair).toList());
-        return document;
+        return new NodeDocument.AntiEntropy(
+                status.antiEntropy(),
+                new NodeDocument.Trees(comparisons.trustedTrees(), comparisons.untrustedTrees()),
+                never > 0 ? null : time(comparisons.oldestVerifiedAtMillis()),
+                never,
+                status.backgroundBytesPerSecond(),
+                comparisons.exchanges().stream().map(RepairRoutes::pair).toList());
     }
 
-    private static Map<String, @Nullable Object> pair(PeerExchange exchange) {
-        Map<String, @Nullable Object> document = new LinkedHashMap<>();
+    private static NodeDocument.Exchange pair(PeerExchange exchange) {
         String ending = exchange.lastEnding();
-        document.put("partition", exchange.partition().value());
-        document.put("peer", exchange.peer().value());
-        document.put("verifiedAt", time(exchange.verifiedAtMillis()));
-        document.put(
-                "last",
+        return new NodeDocument.Exchange(
+                exchange.partition().value(),
+                exchange.peer().value(),
+                time(exchange.verifiedAtMillis()),
                 ending.isEmpty() ? null : ending.toLowerCase(Locale.ROOT).replace('_', '-'));
-        return document;
     }
 
     private static @Nullable String time(long millis) {
@@ -182,7 +135,7 @@ final class RepairRoutes {
         meters.gauge(
                 "coterie.unverified.partitions",
                 "Pairs of node and partition that await anti-entropy repair",
-                () -> whatIsUnverified().size());
+                () -> unverified().size());
         meters.gauge(
                 "coterie.anti.entropy.oldest.verified.age.seconds",
                 "The time since the oldest successful anti-entropy repair",

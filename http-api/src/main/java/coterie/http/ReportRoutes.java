@@ -8,6 +8,8 @@ import coterie.console.MemberReports.Answer;
 import coterie.console.Safety;
 import coterie.console.SafetyReport;
 import coterie.console.StorageReport;
+import coterie.http.document.BucketsDocument;
+import coterie.http.document.BucketsDocument.Bucket;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.agreed.Credential;
 import coterie.replication.agreed.Grant;
@@ -25,7 +27,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -42,9 +43,6 @@ record ReportRoutes(ClusterView cluster, MemberReports reports, WorkerExecutor w
     private record NodeLoad(String id, String state, @Nullable LoadReport load) {}
 
     private record NodeStorage(String id, String state, @Nullable StorageReport storage) {}
-
-    /** Strong keys have no properties. */
-    private record Bucket(String name, boolean strong, @Nullable Map<String, Object> properties) {}
 
     private record BucketName(String name, boolean strong) {}
 
@@ -137,12 +135,7 @@ record ReportRoutes(ClusterView cluster, MemberReports reports, WorkerExecutor w
             }
         }
         buckets.removeIf(bucket -> !caller.may(Grant.Role.READ, bucket.name()));
-        return new TreeMap<>(
-                Map.of(
-                        "buckets",
-                        buckets.stream().map(this::withProperties).toList(),
-                        "complete",
-                        isComplete));
+        return new BucketsDocument(buckets.stream().map(this::withProperties).toList(), isComplete);
     }
 
     private Bucket withProperties(BucketName bucket) {

@@ -202,10 +202,10 @@ final class RequestMeter {
     }
 
     /** Answers by method and class of status, those alone that were given. */
-    Map<String, Object> served() {
-        Map<String, Object> served = new LinkedHashMap<>();
+    Map<String, Map<String, Long>> served() {
+        Map<String, Map<String, Long>> served = new LinkedHashMap<>();
         for (int m = 0; m < METHODS.size(); m++) {
-            Map<String, Object> byClass = new LinkedHashMap<>();
+            Map<String, Long> byClass = new LinkedHashMap<>();
             for (int status = 0; status < STATUS_CLASSES; status++) {
                 long count = timers.get(m).get(status).count();
                 if (count > 0) {

@@ -1,5 +1,7 @@
 package coterie.http;
 
+import coterie.http.document.ChangeDocument;
+import coterie.http.document.PlanDocument;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.api.BucketProperties;
 import coterie.ring.Membership;
@@ -11,66 +13,18 @@ import coterie.ring.RingChange;
 import coterie.ring.Transfer;
 import coterie.ring.Undertaking;
 import coterie.storage.StorageStatistics;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What a change of the ring is, and what it moves, as documents for operators. */
+/** Computes what a ring change moves. */
 final class RingPlan {
 
     private RingPlan() {}
 
-    /** What was asked for. */
-    static Map<String, @Nullable Object> of(RingChange change) {
-        Map<String, @Nullable Object> document = new LinkedHashMap<>();
-        switch (change) {
-            case RingChange.Join join -> {
-                document.put("kind", "join");
-                document.put("member", join.subject().value());
-                document.put("weight", join.member().weight());
-                document.put("zone", join.member().zone());
-            }
-            case RingChange.Leave leave -> {
-                document.put("kind", "leave");
-                document.put("member", leave.subject().value());
-                document.put("force", leave.force());
-            }
-            case RingChange.Remove remove -> {
-                document.put("kind", "remove");
-                document.put("member", remove.subject().value());
-                document.put("force", remove.force());
-            }
-            case RingChange.Replace replace -> {
-                document.put("kind", "replace");
-                document.put("member", replace.replaced().value());
-                document.put("by", replace.subject().value());
-                document.put("dead", replace.isDead());
-            }
-            case RingChange.Reshape reshape -> {
-                document.put("kind", "set");
-                document.put("member", reshape.subject().value());
-                document.put("weight", reshape.member().weight());
-                document.put("zone", reshape.member().zone());
-            }
-            case RingChange.Several(List<RingChange> parts) -> {
-                document.putAll(of(parts.getFirst()));
-                document.put(
-                        "member",
-                        String.join(
-                                ",", parts.stream().map(part -> part.subject().value()).toList()));
-                document.put("parts", parts.stream().map(RingPlan::of).toList());
-            }
-        }
-        return document;
-    }
-
     /** The name of the step that the membership is at. */
     static String step(Membership membership) {
         Undertaking underWay = membership.undertaking();
-        return underWay == null ? "settled" : underWay.step().name().toLowerCase(Locale.ROOT);
+        return underWay == null ? "settled" : Json.label(underWay.step());
     }
 
     /**
@@ -81,7 +35,7 @@ final class RingPlan {
      * @param self whose storage the estimate rests on
      * @param storage what it holds
      */
-    static Map<String, @Nullable Object> of(
+    static PlanDocument of(
             RingChange change,
             AgreedState before,
             AgreedState after,
@@ -93,45 +47,32 @@ final class RingPlan {
         Ring to = underWay == null ? membership.ring() : underWay.next();
         int n = Math.min(BucketProperties.DEFAULT.n(), from.claimingMembers());
         Movement movement = Movement.between(from, to, n);
-        Map<String, @Nullable Object> document = head(membership, of(change), false);
-        document.put("n", n);
-        document.put("partitionsMoved", movement.partitions());
-        document.put("partitionsMovedAtLeast", movement.fewestPartitions());
-        document.put("copies", movement.copies().size());
-        document.put("estimatedBytes", bytes(movement.copies().size(), from, n, self, storage));
-        document.put("moves", moves(movement));
-        return document;
+        int copies = movement.copies().size();
+        return new PlanDocument(
+                membership.epoch().value(),
+                ChangeDocument.of(change),
+                step(membership),
+                false,
+                new PlanDocument.Cost(
+                        n,
+                        movement.partitions(),
+                        movement.fewestPartitions(),
+                        copies,
+                        bytes(copies, from, n, self, storage)),
+                movement.copies().stream().map(RingPlan::move).toList());
     }
 
     /** A change that is being undone moves nothing: whoever had the partitions has them still. */
-    static Map<String, @Nullable Object> ofCancelling(AgreedState before, AgreedState after) {
+    static PlanDocument ofCancelling(AgreedState before, AgreedState after) {
         Undertaking undone = before.membership().undertaking();
-        Map<String, @Nullable Object> document =
-                head(after.membership(), undone == null ? null : of(undone.change()), true);
-        document.put("moves", List.of());
-        return document;
+        ChangeDocument change = undone == null ? null : ChangeDocument.of(undone.change());
+        Membership now = after.membership();
+        return new PlanDocument(now.epoch().value(), change, step(now), true, null, List.of());
     }
 
-    private static Map<String, @Nullable Object> head(
-            Membership membership, @Nullable Object change, boolean isCancelled) {
-        Map<String, @Nullable Object> document = new LinkedHashMap<>();
-        document.put("epoch", membership.epoch().value());
-        document.put("change", change);
-        document.put("step", step(membership));
-        document.put("cancelled", isCancelled);
-        return document;
-    }
-
-    private static List<Object> moves(Movement movement) {
-        List<Object> moves = new ArrayList<>();
-        for (Transfer copy : movement.copies()) {
-            Map<String, Object> move = new LinkedHashMap<>();
-            move.put("partition", copy.partition().value());
-            move.put("from", copy.from().value());
-            move.put("to", copy.to().value());
-            moves.add(move);
-        }
-        return moves;
+    private static PlanDocument.Move move(Transfer copy) {
+        return new PlanDocument.Move(
+                copy.partition().value(), copy.from().value(), copy.to().value());
     }
 
     /**

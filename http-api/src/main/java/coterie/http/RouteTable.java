@@ -126,7 +126,7 @@ final class RouteTable {
                         parts.clusterId(),
                         parts.addresses(),
                         progress);
-        routes.at("/v1/cluster", reads(STATUS, bare(cluster::cluster)));
+        routes.at("/v1/cluster", reads(STATUS, bare(cluster::status)));
         routes.at("/v1/cluster/ring", reads(STATUS, bare(cluster::ring)));
         routes.at("/v1/cluster/preference-list", reads(STATUS, cluster::preferenceList));
 

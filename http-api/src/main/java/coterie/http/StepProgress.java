@@ -1,5 +1,6 @@
 package coterie.http;
 
+import coterie.http.document.ChangeDocument;
 import coterie.replication.message.TransferStatus;
 import coterie.ring.Arrival;
 import coterie.ring.Epoch;
@@ -8,9 +9,7 @@ import coterie.ring.NodeId;
 import coterie.ring.Undertaking;
 import coterie.ring.Undertaking.Step;
 import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -117,19 +116,17 @@ record StepProgress(
     }
 
     /** For operators; null while nobody has told. */
-    @Nullable Map<String, @Nullable Object> document(long nowNanos) {
-        TransferStatus known = told;
-        if (known == null) {
+    ChangeDocument.@Nullable Progress document(long nowNanos) {
+        if (told == null) {
             return null;
         }
-        Map<String, @Nullable Object> document = new LinkedHashMap<>();
-        document.put("copiesTotal", copiesTotal);
-        document.put("copiesLeft", copiesLeft);
-        document.put("handoversLeft", known.handoversLeft());
-        document.put("keys", known.keysDone());
-        document.put("bytes", known.bytesDone());
-        document.put("secondsLeft", secondsLeft(nowNanos));
-        return document;
+        return new ChangeDocument.Progress(
+                copiesTotal,
+                copiesLeft,
+                told.handoversLeft(),
+                told.keysDone(),
+                told.bytesDone(),
+                secondsLeft(nowNanos));
     }
 
     /** As if the rest went as fast as what was done since somebody first told, if any was. */

@@ -1,14 +1,12 @@
 package coterie.http;
 
+import coterie.http.document.NodeDocument;
 import coterie.replication.agreed.StrongTerms;
 import coterie.replication.api.StrongKeys;
-import coterie.replication.api.StrongStatus;
 import coterie.replication.cluster.ClusterView;
 import coterie.telemetry.Meters;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
-import java.util.LinkedHashMap;
-import java.util.Map;
 
 /** Shows what strong keys wait for at this node, as metrics and in {@code /v1/node}. */
 record StrongGauges(ClusterView cluster, StrongKeys keys) {
@@ -32,21 +30,16 @@ record StrongGauges(ClusterView cluster, StrongKeys keys) {
                 () -> keys.strongStatus().lostPartitions());
     }
 
-    Map<String, Object> document(MeterRegistry registry) {
+    NodeDocument.Strong document(MeterRegistry registry) {
         StrongTerms terms = cluster.agreed().strong();
-        StrongStatus status = keys.strongStatus();
-        Map<String, Object> document = new LinkedHashMap<>();
-        document.put("inUse", terms.areInUse());
-        document.put("copies", terms.copies());
-        document.put("rounds", count(registry, "strong-round"));
-        document.put("secondRounds", count(registry, "strong-second-round"));
-        document.put("refusedBallots", count(registry, "strong-ballot-refused"));
-        document.put("unknownOutcomes", count(registry, "strong-outcome-unknown"));
-        document.put("waitingKeys", status.waitingKeys());
-        document.put("unrepairedKeys", status.unrepairedKeys());
-        document.put("learningPartitions", status.learningPartitions());
-        document.put("lostPartitions", status.lostPartitions());
-        return document;
+        return new NodeDocument.Strong(
+                terms.areInUse(),
+                terms.copies(),
+                count(registry, "strong-round"),
+                count(registry, "strong-second-round"),
+                count(registry, "strong-ballot-refused"),
+                count(registry, "strong-outcome-unknown"),
+                keys.strongStatus());
     }
 
     private static long count(MeterRegistry registry, String event) {

@@ -2,6 +2,8 @@ package coterie.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.config.SecuritySettings;
+import coterie.http.document.TokensDocument;
+import coterie.http.document.TokensDocument.Holder;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.agreed.Applied;
 import coterie.replication.agreed.Command;
@@ -11,13 +13,13 @@ import coterie.replication.cluster.ClusterView;
 import coterie.ring.Key;
 import coterie.security.TokenRotation;
 import coterie.security.Tokens;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** {@code /v1/tokens}: who may do what, on which the members agree. */
 record TokenRoutes(ClusterView cluster, Proposals proposals, SecuritySettings security) {
@@ -42,26 +44,18 @@ record TokenRoutes(ClusterView cluster, Proposals proposals, SecuritySettings se
                         .collect(
                                 Collectors.groupingBy(
                                         Credential::name, TreeMap::new, Collectors.toList()));
-        exchange.json(
-                200,
-                Map.of("tokens", byHolder.values().stream().map(TokenRoutes::document).toList()));
+        List<Holder> holders =
+                byHolder.values().stream()
+                        .map(all -> document(all.getLast(), all.size() - 1, null))
+                        .toList();
+        exchange.json(200, new TokensDocument(holders));
     }
 
-    private static Map<String, Object> document(List<Credential> ofHolder) {
-        Map<String, Object> document = document(ofHolder.getLast());
-        if (ofHolder.size() > 1) {
-            document.put("previous", ofHolder.size() - 1);
-        }
-        return document;
-    }
-
-    private static Map<String, Object> document(Credential credential) {
-        Map<String, Object> document = new LinkedHashMap<>();
+    private static Holder document(Credential credential, int previous, @Nullable String token) {
         String other = credential.name().equals(Credential.ANONYMOUS) ? "anonymous" : "certificate";
-        document.put("name", credential.name());
-        document.put("kind", credential.hash().isEmpty() ? other : "token");
-        document.put("roles", credential.grants().stream().map(Grant::toString).toList());
-        return document;
+        String kind = credential.hash().isEmpty() ? other : "token";
+        List<String> roles = credential.grants().stream().map(Grant::toString).toList();
+        return new Holder(credential.name(), kind, roles, previous, token);
     }
 
     void create(HttpExchange exchange, RequestTarget target) {
@@ -84,7 +78,7 @@ record TokenRoutes(ClusterView cluster, Proposals proposals, SecuritySettings se
                                         + "', because this node has no tls.client-ca");
                     }
                     if (isCertificate || name.equals(Credential.ANONYMOUS)) {
-                        add(exchange, wished, Map.of());
+                        add(exchange, wished, null);
                         return;
                     }
                     String token = Tokens.create(name);
@@ -94,7 +88,7 @@ record TokenRoutes(ClusterView cluster, Proposals proposals, SecuritySettings se
                                     add(
                                             exchange,
                                             new Credential(name, hash, wished.grants()),
-                                            Map.of("token", token)));
+                                            token));
                 });
     }
 
@@ -118,9 +112,8 @@ record TokenRoutes(ClusterView cluster, Proposals proposals, SecuritySettings se
         }
     }
 
-    private void add(HttpExchange exchange, Credential credential, Map<String, String> secret) {
-        Map<String, Object> answer = document(credential);
-        answer.putAll(secret);
+    private void add(HttpExchange exchange, Credential credential, @Nullable String token) {
+        Holder answer = document(credential, 0, token);
         propose(exchange, new Command.AddCredential(credential), _ -> exchange.json(200, answer));
     }
 
@@ -159,9 +152,7 @@ record TokenRoutes(ClusterView cluster, Proposals proposals, SecuritySettings se
             String token) {
         Credential holder = TokenRotation.asHolder(added);
         if (from.equals(state.credentials().get(from.name()))) {
-            Map<String, Object> answer = document(holder);
-            answer.put("token", token);
-            exchange.json(200, answer);
+            exchange.json(200, document(holder, 0, token));
             return;
         }
         propose(

@@ -140,11 +140,12 @@ class ObservingTest {
                 coterie_operation_duration_seconds_bucket{operation="get",le="0.001"} %2$d
                 coterie_operation_duration_seconds_bucket{operation="get",le="0.025"} %3$d
                 """;
-        assertThat(
-                        TopCommand.row(
-                                "n1",
-                                Scrape.of(String.format(Locale.ROOT, text, 8, 0, 1_000)),
-                                Scrape.of(String.format(Locale.ROOT, text, 10, 90, 1_100))))
+        TopCommand.Row row =
+                TopCommand.Row.of(
+                        "n1",
+                        Scrape.of(String.format(Locale.ROOT, text, 8, 0, 1_000)),
+                        Scrape.of(String.format(Locale.ROOT, text, 10, 90, 1_100)));
+        assertThat(TopCommand.lines(List.of(row)).getLast().split(" +", -1))
                 .startsWith("n1", "not-ready", "50", "0", "0", "0", "1", "25", "0", "0", "3");
     }
 

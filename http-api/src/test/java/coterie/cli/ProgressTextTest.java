@@ -2,14 +2,15 @@ package coterie.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import coterie.http.document.ChangeDocument.InProgress;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
 class ProgressTextTest {
 
-    private static JsonNode json(String text) {
-        return KeyPages.parse(text.replace('\'', '"').getBytes(StandardCharsets.UTF_8));
+    private static InProgress json(String text) {
+        return Documents.read(
+                text.replace('\'', '"').getBytes(StandardCharsets.UTF_8), InProgress.class);
     }
 
     @Test
@@ -28,7 +29,7 @@ class ProgressTextTest {
 
     @Test
     void inTheSecondStepThereIsNoBarSinceAllCopiesAreMade() {
-        JsonNode change =
+        InProgress change =
                 json(
                         "{'kind':'leave','member':'n2','step':'switch','cancelled':false,"
                                 + "'progress':{'copiesTotal':40,'copiesLeft':0,'handoversLeft':3,"
@@ -55,10 +56,13 @@ class ProgressTextTest {
 
     @Test
     void ofWhatIsNotKnownNothingIsSaid() {
-        JsonNode change = json("{'kind':'leave','member':'n2','step':'begin','cancelled':true}");
+        InProgress change = json("{'kind':'leave','member':'n2','step':'begin','cancelled':true}");
         assertThat(ProgressText.of(change)).isEqualTo("leave n2: begin (undone)");
         assertThat(ProgressText.percent(change)).isEqualTo(-1);
-        assertThat(ProgressText.percent(json("{'progress':{'copiesTotal':0,'copiesLeft':0}}")))
+        assertThat(
+                        ProgressText.percent(
+                                json(
+                                        "{'step':'begin','progress':{'copiesTotal':0,'copiesLeft':0}}")))
                 .isEqualTo(-1);
     }
 

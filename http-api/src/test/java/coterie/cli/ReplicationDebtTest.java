@@ -2,6 +2,7 @@ package coterie.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.http.document.NodeDocument;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
@@ -10,7 +11,7 @@ class ReplicationDebtTest {
     private final ReplicationDebt debt = new ReplicationDebt();
 
     private void add(String id, String node) {
-        debt.add(id, KeyPages.parse(node.getBytes(StandardCharsets.UTF_8)));
+        debt.add(id, Documents.read(node.getBytes(StandardCharsets.UTF_8), NodeDocument.class));
     }
 
     @Test
@@ -51,6 +52,19 @@ class ReplicationDebtTest {
     }
 
     @Test
+    void nodesOfOlderAndNewerVersionsAreShownTogether() {
+        add("n1", "{\"antiEntropy\":{}}");
+        add(
+                "n2",
+                "{\"new\":[1],\"antiEntropy\":{\"new\":{}},"
+                        + "\"strong\":{\"new\":2,\"inUse\":true,\"rounds\":7,\"waitingKeys\":5,\"lostPartitions\":3}}");
+
+        assertThat(String.join("\n", debt.lines()))
+                .containsPattern(
+                        "n1( +-){7}\nn2 +7 +0 +0 +0 +5 +0 +0\nn2 finds too few replicas of 3 ");
+    }
+
+    @Test
     void ofManyPartitionsTheFirstAreNamed() {
         StringBuilder unverified = new StringBuilder();
         for (int i = 0; i < 9; i++) {
@@ -58,7 +72,7 @@ class ReplicationDebtTest {
                     .append(i == 0 ? "" : ",")
                     .append("{\"target\":\"n1\",\"partition\":" + i + "}");
         }
-        add("n1", "{\"unverified\":[" + unverified + "]}");
+        add("n1", "{\"antiEntropy\":{},\"unverified\":[" + unverified + "]}");
         assertThat(debt.lines().getLast()).contains("9: n1/0 n1/1 n1/2 n1/3 n1/4 n1/5 …");
     }
 }

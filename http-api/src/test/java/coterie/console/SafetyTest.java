@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.console.MemberReports.Answer;
 import coterie.console.Safety.Verdict;
+import coterie.http.document.HintsDocument;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.StrongStatus;
 import coterie.replication.repair.AntiEntropyStatus;
@@ -28,7 +29,7 @@ class SafetyTest {
 
     private static SafetyReport report(
             boolean full,
-            List<SafetyReport.Hints> hints,
+            List<HintsDocument.Target> hints,
             Map<String, Set<Integer>> unverified,
             StrongStatus strong) {
         return new SafetyReport(
@@ -99,7 +100,7 @@ class SafetyTest {
                 "n1",
                 report(
                         false,
-                        List.of(new SafetyReport.Hints("n3", 3, 90, 7)),
+                        List.of(new HintsDocument.Target("n3", 3, 90, 7)),
                         Map.of(),
                         StrongStatus.NONE));
         fails("n3", ReplicaState.UNREACHABLE);
@@ -149,7 +150,7 @@ class SafetyTest {
                 "n1",
                 report(
                         false,
-                        List.of(new SafetyReport.Hints("n2", 3, 90, 7)),
+                        List.of(new HintsDocument.Target("n2", 3, 90, 7)),
                         Map.of(),
                         StrongStatus.NONE));
         assertIs(judged(3, 3), Verdict.DEGRADED, "n1 holds 3 hints for n2");

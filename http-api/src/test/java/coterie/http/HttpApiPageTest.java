@@ -98,8 +98,8 @@ class HttpApiPageTest {
     void thePageNamesEveryHeader() throws IOException {
         Set<String> ofCode = new TreeSet<>();
         Path sources = Path.of("src", "main", "java", "coterie", "http");
-        try (Stream<Path> files = Files.list(sources)) {
-            for (Path file : files.toList()) {
+        try (Stream<Path> files = Files.walk(sources)) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
                 HEADER.matcher(Files.readString(file))
                         .results()
                         .flatMap(found -> Stream.of(found.group(1), found.group(2), found.group(3)))

@@ -1,0 +1,85 @@
+package coterie.http.document;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import coterie.ring.Member;
+import coterie.ring.NodeId;
+import coterie.ring.RingChange;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A requested ring change. It has only the fields that its kind uses.
+ *
+ * @param parts one for each member, if the change names several
+ */
+@JsonInclude(Include.NON_NULL)
+public record ChangeDocument(
+        String kind,
+        String member,
+        @Nullable Integer weight,
+        @Nullable String zone,
+        @Nullable Boolean force,
+        @Nullable String by,
+        @Nullable Boolean dead,
+        @JsonInclude(Include.NON_EMPTY) List<ChangeDocument> parts) {
+
+    /** A change with its current step. Its progress is null until the leader has reported. */
+    public record InProgress(
+            @JsonUnwrapped ChangeDocument change,
+            String step,
+            boolean cancelled,
+            @Nullable Progress progress,
+            List<Blocker> waitsFor) {}
+
+    public record Progress(
+            int copiesTotal,
+            int copiesLeft,
+            int handoversLeft,
+            @Nullable Long keys,
+            @Nullable Long bytes,
+            @Nullable Long secondsLeft) {}
+
+    /** An unreachable member without which the step cannot end. */
+    public record Blocker(String member, String to, long silentSeconds) {}
+
+    public static ChangeDocument of(RingChange change) {
+        return switch (change) {
+            case RingChange.Join(Member member) -> placing("join", member);
+            case RingChange.Reshape(Member member) -> placing("set", member);
+            case RingChange.Leave(NodeId id, boolean force) ->
+                    departing("leave", id.value(), force);
+            case RingChange.Remove(NodeId id, boolean force) ->
+                    departing("remove", id.value(), force);
+            case RingChange.Replace(NodeId id, Member by, boolean dead) ->
+                    replacing(id.value(), by.id().value(), dead);
+            case RingChange.Several(List<RingChange> parts) ->
+                    of(parts.getFirst()).withParts(parts.stream().map(ChangeDocument::of).toList());
+        };
+    }
+
+    private static ChangeDocument placing(String kind, Member member) {
+        String id = member.id().value();
+        return new ChangeDocument(
+                kind, id, member.weight(), member.zone(), null, null, null, List.of());
+    }
+
+    static ChangeDocument departing(String kind, String member, boolean force) {
+        return new ChangeDocument(kind, member, null, null, force, null, null, List.of());
+    }
+
+    private static ChangeDocument replacing(String member, String by, boolean dead) {
+        return new ChangeDocument("replace", member, null, null, null, by, dead, List.of());
+    }
+
+    private ChangeDocument withParts(List<ChangeDocument> all) {
+        String members = String.join(",", all.stream().map(ChangeDocument::member).toList());
+        return new ChangeDocument(kind, members, weight, zone, force, by, dead, all);
+    }
+
+    /** What the change does to each member that it names. */
+    public List<ChangeDocument> byMember() {
+        return parts.isEmpty() ? List.of(this) : parts;
+    }
+}

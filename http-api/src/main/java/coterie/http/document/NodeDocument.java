@@ -1,0 +1,62 @@
+package coterie.http.document;
+
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import coterie.replication.api.StrongStatus;
+import coterie.replication.repair.AntiEntropyStatus;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code /v1/node}: the statistics of one node.
+ *
+ * @param operations the number of responses by method and class of status
+ * @param strong null from version 0.1.0
+ */
+public record NodeDocument(
+        String id,
+        String version,
+        long pid,
+        long uptimeSeconds,
+        boolean ready,
+        Storage storage,
+        Map<String, Map<String, Long>> operations,
+        List<HintsDocument.Target> hints,
+        List<HintsDocument.Unverified> unverified,
+        AntiEntropy antiEntropy,
+        @Nullable Strong strong) {
+
+    public record Storage(
+            long keys,
+            long bytes,
+            long mapSize,
+            long reads,
+            long updates,
+            long commits,
+            long damagedRecords,
+            long divergedUpdates,
+            boolean full,
+            int shards) {}
+
+    public record AntiEntropy(
+            @JsonUnwrapped AntiEntropyStatus lastRound,
+            Trees trees,
+            @Nullable String oldestVerifiedAt,
+            long neverVerified,
+            long backgroundBytesPerSecond,
+            List<Exchange> exchanges) {}
+
+    public record Trees(int trusted, int rebuilding) {}
+
+    public record Exchange(
+            int partition, String peer, @Nullable String verifiedAt, @Nullable String last) {}
+
+    public record Strong(
+            boolean inUse,
+            int copies,
+            long rounds,
+            long secondRounds,
+            long refusedBallots,
+            long unknownOutcomes,
+            @JsonUnwrapped StrongStatus status) {}
+}

@@ -1,0 +1,34 @@
+package coterie.http.document;
+
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The response to a ring change or its dry run: what the change moves.
+ *
+ * @param change null if a node that had not yet heard of a change was asked to cancel it
+ * @param cost left out of a cancellation
+ */
+public record PlanDocument(
+        long epoch,
+        @Nullable ChangeDocument change,
+        String step,
+        boolean cancelled,
+        @JsonUnwrapped @Nullable Cost cost,
+        List<Move> moves) {
+
+    public record Cost(
+            int n,
+            int partitionsMoved,
+            int partitionsMovedAtLeast,
+            int copies,
+            @Nullable Long estimatedBytes) {}
+
+    public record Move(int partition, String from, String to) {}
+
+    /** The change, or one without kind and member if it is unknown. */
+    public ChangeDocument changeOrBlank() {
+        return change == null ? ChangeDocument.departing("", "", false) : change;
+    }
+}
