@@ -1,23 +1,16 @@
 package coterie.storage;
 
 import coterie.ring.Key;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
- * One bounded step through the cells of a bucket in one partition that are listed.
+ * One bounded step through the listed, synced cells of a bucket in one partition, in the byte order
+ * of their keys.
  *
  * @param keys which ones
- * @param maxBytes after which the step ends, though it always brings one cell if there is one
+ * @param maxBytes after which the step ends
  */
-public record CellListing(Listing keys, long maxBytes) {
+public record CellListing(Listing keys, long maxBytes) implements TableScan<CellListing.Result> {
 
-    /**
-     * What a step brought.
-     *
-     * @param own the partition's own cell, of the same moment
-     * @param entries in the byte order of their keys
-     * @param resumeAfter the last of them, or null where no more follow
-     */
-    public record Page(Cell own, List<CellScan.Entry> entries, @Nullable Key resumeAfter) {}
+    /** A page, and the partition's own cell at the same moment. */
+    public record Result(Cell own, Page<CellScan.Entry, Key> page) {}
 }

@@ -2,11 +2,11 @@ package coterie.storage;
 
 import coterie.ring.PartitionId;
 import coterie.storage.version.Siblings;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One bounded step through the live keys of a bucket in one partition.
+ * One bounded step through the live keys of a bucket in one partition, in unsigned byte order. The
+ * keys of corrupt records count as live, because they may be.
  *
  * @param partition the partition
  * @param bucket the bucket
@@ -24,7 +24,8 @@ public record Listing(
         byte[] prefix,
         byte @Nullable [] after,
         int limit,
-        boolean lastWriteWins) {
+        boolean lastWriteWins)
+        implements TableScan<Page<byte[], byte[]>> {
 
     /** One of a bucket that keeps siblings. */
     public Listing(
@@ -40,15 +41,4 @@ public record Listing(
     public boolean isLive(Siblings siblings) {
         return !(lastWriteWins ? siblings.lastWrittenAlone() : siblings).isAbsent();
     }
-
-    /**
-     * What a step brought.
-     *
-     * @param keys live keys in byte order (unsigned), and those whose records are damaged: nobody
-     *     can tell whether they were deleted
-     * @param resumeAfter where the next step begins, or null at the end; it may lie behind the last
-     *     key, where deleted keys followed
-     */
-    @SuppressWarnings("ArrayRecordComponent") // an answer, compared by nobody
-    public record Page(List<byte[]> keys, byte @Nullable [] resumeAfter) {}
 }

@@ -4,24 +4,24 @@ import coterie.ring.HashRange;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import java.util.Comparator;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One bounded step through a partition's records.
+ * One bounded step through a partition's records, in {@link #ORDER}.
  *
  * @param partition whose records
  * @param range only the records whose key hashes lie in it, or null for all of the partition
  * @param after the key at which the last step ended, or null to begin
  * @param maxRecords the most records of one step, at least 1
- * @param maxBytes after which the step ends, though it always brings one record at least
+ * @param maxBytes after which the step ends
  */
 public record Scan(
         PartitionId partition,
         @Nullable HashRange range,
         @Nullable Key after,
         int maxRecords,
-        long maxBytes) {
+        long maxBytes)
+        implements TableScan<Page<Scan.Entry, Key>> {
 
     /** The order in which a partition's records stand: by key hash, then by bucket and key. */
     public static final Comparator<Key> ORDER =
@@ -37,14 +37,6 @@ public record Scan(
     public boolean takes(Key key) {
         return range == null || range.contains(key.hash());
     }
-
-    /**
-     * What a step brought.
-     *
-     * @param entries records in the order of (key hash, bucket, key)
-     * @param resumeAfter where the next step begins, or null at the end of the range
-     */
-    public record Page(List<Entry> entries, @Nullable Key resumeAfter) {}
 
     /**
      * One record of the partition.

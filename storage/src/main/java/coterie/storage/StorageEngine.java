@@ -77,23 +77,14 @@ public interface StorageEngine {
      */
     void update(List<Step> steps);
 
-    /** Reads the next records of a partition in the order of (key hash, bucket, key). */
-    void scan(Scan scan, Consumer<Scan.@Nullable Page> listener);
-
-    /** Reads the next live keys of a bucket in one partition, in byte order. */
-    void list(Listing listing, Consumer<Listing.@Nullable Page> listener);
-
-    /** Reads the next hints of a target, oldest first. */
-    void hints(HintScan scan, Consumer<HintScan.@Nullable Page> listener);
+    /** Reads the next page of a table. */
+    <P> void scan(TableScan<P> scan, Consumer<@Nullable P> listener);
 
     /**
      * The durable hints of each target that has any, sorted by target; kept in memory. From any
      * thread.
      */
     List<HintCount> hintCounts();
-
-    /** Reads the next records of a partition that hold nothing but tombstones. */
-    void tombstones(TombstoneScan scan, Consumer<TombstoneScan.@Nullable Page> listener);
 
     /**
      * What is owed, as far as it is durable: sorted, each with the number of the shard's commit
@@ -120,15 +111,6 @@ public interface StorageEngine {
      * are synced.
      */
     void readCells(Key key, CellReader listener);
-
-    /** Reads the next synced cells of a partition in the order of (key hash, bucket, key). */
-    void scanCells(CellScan scan, Consumer<CellScan.@Nullable Page> listener);
-
-    /**
-     * Reads the next cells of a bucket in one partition that are listed, in the byte order of their
-     * keys and as far as they are synced.
-     */
-    void listCells(CellListing listing, Consumer<CellListing.@Nullable Page> listener);
 
     /**
      * Whether the shard may have forgotten all that it ever held: it was made by this start of the

@@ -3,7 +3,6 @@ package coterie.storage;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.storage.version.CausalContext;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,15 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param after the key at which the last step ended, or null to begin
  * @param maxRecords the most records of one step, at least 1
  */
-public record TombstoneScan(PartitionId partition, @Nullable Key after, int maxRecords) {
-
-    /**
-     * What a step brought.
-     *
-     * @param entries in the order of (key hash, bucket, key)
-     * @param resumeAfter where the next step begins, or null at the end of the partition
-     */
-    public record Page(List<Entry> entries, @Nullable Key resumeAfter) {}
+public record TombstoneScan(PartitionId partition, @Nullable Key after, int maxRecords)
+        implements TableScan<Page<TombstoneScan.Entry, Key>> {
 
     /**
      * One such record.

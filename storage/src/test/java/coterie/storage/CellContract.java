@@ -235,7 +235,7 @@ public abstract class CellContract {
         probe.change(PARTITION, put(KEYS.get(1), "v"));
         byte[] prefix = KEYS.get(1).bytes();
         Listing keys = new Listing(PARTITION, KEY.bucket(), prefix, bytes("a"), 9);
-        assertThat(probe.list(new CellListing(keys, 1 << 20)).entries())
+        assertThat(probe.scan(new CellListing(keys, 1 << 20)).page().entries())
                 .extracting(CellScan.Entry::key)
                 .containsExactly(KEYS.get(1));
     }
@@ -246,16 +246,16 @@ public abstract class CellContract {
         KEYS.forEach(key -> probe.change(PARTITION, put(key, "of " + name(key))));
         Listing keys = new Listing(PARTITION, KEY.bucket(), new byte[0], null, KEYS.size());
 
-        CellListing.Page all = probe.list(new CellListing(keys, 1 << 20));
+        CellListing.Result all = probe.scan(new CellListing(keys, 1 << 20));
         assertThat(text(all.own())).isEqualTo("own");
-        assertThat(all.entries())
+        assertThat(all.page().entries())
                 .extracting(entry -> text(entry.cell()))
                 .containsExactlyElementsOf(KEYS.stream().map(key -> "of " + name(key)).toList());
-        assertThat(all.resumeAfter()).isNull();
+        assertThat(all.page().resumeAfter()).isNull();
 
-        CellListing.Page one = probe.list(new CellListing(keys, 1));
-        assertThat(one.entries()).hasSize(1);
-        assertThat(one.resumeAfter()).isEqualTo(KEYS.getFirst());
+        CellListing.Result one = probe.scan(new CellListing(keys, 1));
+        assertThat(one.page().entries()).hasSize(1);
+        assertThat(one.page().resumeAfter()).isEqualTo(KEYS.getFirst());
     }
 
     @Test

@@ -8,7 +8,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -115,25 +114,17 @@ public final class CellProbe {
         return texts;
     }
 
-    public CellScan.Page scan(CellScan scan) {
-        return page(listener -> harness.engine().scanCells(scan, listener));
+    public <P> P scan(TableScan<P> scan) {
+        return new EngineProbe(harness).scan(scan);
     }
 
     /** All cells under the keys of a partition, in steps. */
     public List<CellScan.Entry> scanAll(PartitionId partition, int maxCells, long maxBytes) {
-        List<CellScan.Entry> entries = new ArrayList<>();
-        Key after = null;
-        do {
-            CellScan.Page page = scan(new CellScan(partition, after, maxCells, maxBytes));
-            assertThat(page.entries()).hasSizeLessThanOrEqualTo(maxCells);
-            entries.addAll(page.entries());
-            after = page.resumeAfter();
-        } while (after != null);
-        return entries;
-    }
-
-    public CellListing.Page list(CellListing listing) {
-        return page(listener -> harness.engine().listCells(listing, listener));
+        return new EngineProbe(harness)
+                .all(
+                        maxCells,
+                        null,
+                        (Key after) -> new CellScan(partition, after, maxCells, maxBytes));
     }
 
     /** All listed keys of a bucket with a prefix in a partition, in steps. */
@@ -142,20 +133,13 @@ public final class CellProbe {
         byte[] after = null;
         do {
             Listing listing = new Listing(partition, bucket, bytes(prefix), after, limit);
-            CellListing.Page page = list(new CellListing(listing, 1 << 20));
+            Page<CellScan.Entry, Key> page = scan(new CellListing(listing, 1 << 20)).page();
             assertThat(page.entries()).hasSizeLessThanOrEqualTo(limit);
             page.entries().forEach(entry -> keys.add(text(new Cell.Holds(entry.key().bytes()))));
             Key last = page.resumeAfter();
             after = last == null ? null : last.bytes();
         } while (after != null);
         return keys;
-    }
-
-    private <P> P page(Consumer<Consumer<@Nullable P>> ask) {
-        List<@Nullable P> pages = new ArrayList<>();
-        ask.accept(pages::add);
-        harness.runUntil(() -> !pages.isEmpty());
-        return Objects.requireNonNull(pages.getFirst());
     }
 
     /** What the listener of one update heard. */

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Asks an engine as a replica would, and checks at every callback what holds of all callbacks. */
@@ -120,17 +121,7 @@ public final class EngineProbe {
 
     /** All hints of a target, in pages. */
     List<HintScan.Entry> hints(NodeId target, int maxHints, long maxBytes) {
-        List<HintScan.Entry> entries = new ArrayList<>();
-        Long after = 0L;
-        while (after != null) {
-            List<HintScan.Page> heard = new ArrayList<>();
-            harness.engine().hints(new HintScan(target, after, maxHints, maxBytes), heard::add);
-            harness.runUntil(() -> !heard.isEmpty());
-            assertThat(heard.getFirst().entries()).hasSizeLessThanOrEqualTo(maxHints);
-            entries.addAll(heard.getFirst().entries());
-            after = heard.getFirst().resumeAfter();
-        }
-        return entries;
+        return all(maxHints, 0L, after -> new HintScan(target, after, maxHints, maxBytes));
     }
 
     List<HintScan.Entry> hints(NodeId target) {
@@ -139,18 +130,8 @@ public final class EngineProbe {
 
     /** All records of a partition that hold nothing but tombstones, in pages. */
     List<TombstoneScan.Entry> tombstones(PartitionId partition, int maxRecords) {
-        List<TombstoneScan.Entry> entries = new ArrayList<>();
-        Key after = null;
-        do {
-            List<TombstoneScan.Page> heard = new ArrayList<>();
-            harness.engine()
-                    .tombstones(new TombstoneScan(partition, after, maxRecords), heard::add);
-            harness.runUntil(() -> !heard.isEmpty());
-            assertThat(heard.getFirst().entries()).hasSizeLessThanOrEqualTo(maxRecords);
-            entries.addAll(heard.getFirst().entries());
-            after = heard.getFirst().resumeAfter();
-        } while (after != null);
-        return entries;
+        return all(
+                maxRecords, null, (Key after) -> new TombstoneScan(partition, after, maxRecords));
     }
 
     UpdateOutcome update(Key key, Update update) {
@@ -192,31 +173,30 @@ public final class EngineProbe {
         return read(key).siblings();
     }
 
-    Scan.Page scan(Scan scan) {
-        List<Scan.Page> heard = new ArrayList<>();
+    <P> P scan(TableScan<P> scan) {
+        List<P> heard = new ArrayList<>();
         harness.engine().scan(scan, heard::add);
         harness.runUntil(() -> !heard.isEmpty());
         return heard.getFirst();
     }
 
-    Listing.Page list(Listing listing) {
-        List<Listing.Page> heard = new ArrayList<>();
-        harness.engine().list(listing, heard::add);
-        harness.runUntil(() -> !heard.isEmpty());
-        return heard.getFirst();
-    }
-
-    /** All entries of a partition, in steps. */
-    List<Scan.Entry> scanAll(PartitionId partition, int maxRecords, long maxBytes) {
-        List<Scan.Entry> entries = new ArrayList<>();
-        Key after = null;
+    /** The entries of all pages, none of which may have more than the limit. */
+    <E, C> List<E> all(int limit, @Nullable C from, Function<C, TableScan<Page<E, C>>> scanAfter) {
+        List<E> entries = new ArrayList<>();
+        C after = from;
         do {
-            Scan.Page page = scan(new Scan(partition, after, maxRecords, maxBytes));
-            assertThat(page.entries()).hasSizeLessThanOrEqualTo(maxRecords);
+            Page<E, C> page = scan(scanAfter.apply(after));
+            assertThat(page.entries()).hasSizeLessThanOrEqualTo(limit);
             entries.addAll(page.entries());
             after = page.resumeAfter();
         } while (after != null);
         return entries;
+    }
+
+    /** All entries of a partition, in steps. */
+    List<Scan.Entry> scanAll(PartitionId partition, int maxRecords, long maxBytes) {
+        return all(
+                maxRecords, null, (Key after) -> new Scan(partition, after, maxRecords, maxBytes));
     }
 
     /** All live keys of a bucket in a partition, in steps. */
@@ -226,15 +206,7 @@ public final class EngineProbe {
             byte[] prefix,
             byte @Nullable [] from,
             int limit) {
-        List<byte[]> keys = new ArrayList<>();
-        byte[] after = from;
-        do {
-            Listing.Page page = list(new Listing(partition, bucket, prefix, after, limit));
-            assertThat(page.keys()).hasSizeLessThanOrEqualTo(limit);
-            keys.addAll(page.keys());
-            after = page.resumeAfter();
-        } while (after != null);
-        return keys;
+        return all(limit, from, after -> new Listing(partition, bucket, prefix, after, limit));
     }
 
     /** What one update's listener heard. */

@@ -165,8 +165,8 @@ public abstract class HintBoundContract {
         assertThat(probe.hints(N2))
                 .isSortedAccordingTo(
                         (one, other) -> Long.compare(one.hint().order(), other.hint().order()));
-        List<HintScan.Page> page = new ArrayList<>();
-        harness.engine().hints(new HintScan(N2, 0, 100, 3_000), page::add);
+        List<Page<HintScan.Entry, Long>> page = new ArrayList<>();
+        harness.engine().scan(new HintScan(N2, 0, 100, 3_000), page::add);
         harness.runUntil(() -> !page.isEmpty());
         assertThat(page.getFirst().entries()).hasSize(3);
         assertThat(probe.hints(new NodeId("n"))).isEmpty();

@@ -113,7 +113,8 @@ public abstract class StorageReadContract {
         List<Scan.Entry> entries = new ArrayList<>();
         Key from = after;
         do {
-            Scan.Page page = probe.scan(new Scan(partition, range, from, 3, Long.MAX_VALUE));
+            Page<Scan.Entry, Key> page =
+                    probe.scan(new Scan(partition, range, from, 3, Long.MAX_VALUE));
             entries.addAll(page.entries());
             from = page.resumeAfter();
         } while (from != null);
@@ -133,9 +134,10 @@ public abstract class StorageReadContract {
     @Test
     void anEmptyPartitionIsScannedAndListedAsEmpty() {
         assertThat(probe.scan(new Scan(PartitionId.of(1), null, 10, 1_000)))
-                .isEqualTo(new Scan.Page(List.of(), null));
-        Listing.Page page = probe.list(new Listing(PartitionId.of(1), "b", NO_PREFIX, null, 10));
-        assertThat(page.keys()).isEmpty();
+                .isEqualTo(new Page<>(List.of(), null));
+        Page<byte[], byte[]> page =
+                probe.scan(new Listing(PartitionId.of(1), "b", NO_PREFIX, null, 10));
+        assertThat(page.entries()).isEmpty();
         assertThat(page.resumeAfter()).isNull();
     }
 

@@ -15,6 +15,7 @@ import coterie.storage.Hint;
 import coterie.storage.HintScan;
 import coterie.storage.Owed;
 import coterie.storage.OwedChange;
+import coterie.storage.Page;
 import coterie.storage.Slot;
 import coterie.storage.Uncount;
 import java.util.ArrayDeque;
@@ -87,13 +88,13 @@ final class HintSession extends Delivery {
         if (after != null && hasRoom()) {
             reading = true;
             int mostHints = inReach ? PAGE_HINTS : WINDOW;
-            shard().engine().hints(new HintScan(target, after, mostHints, PAGE_BYTES), this::read);
+            shard().engine().scan(new HintScan(target, after, mostHints, PAGE_BYTES), this::read);
         } else if (after == null && isIdle()) {
             finish(!leftOver);
         }
     }
 
-    private void read(HintScan.@Nullable Page page) {
+    private void read(@Nullable Page<HintScan.Entry, Long> page) {
         reading = false;
         if (page == null) {
             finish(false);

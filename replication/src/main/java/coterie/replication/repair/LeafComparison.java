@@ -13,6 +13,7 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.Expected;
 import coterie.storage.Held;
+import coterie.storage.Page;
 import coterie.storage.Scan;
 import coterie.storage.merkle.TreeShape;
 import coterie.storage.merkle.VersionDigest;
@@ -149,7 +150,7 @@ final class LeafComparison extends Operation implements Calls.Asker<RepairReply.
                 RepairRequest.MAX_VERSIONS);
     }
 
-    private void scanned(Scan.@Nullable Page page) {
+    private void scanned(@Nullable Page<Scan.Entry, Key> page) {
         if (page == null) {
             finish(new Broken(Exchange.Ending.of(Reply.Reason.OVERLOADED)));
         }
@@ -173,7 +174,7 @@ final class LeafComparison extends Operation implements Calls.Asker<RepairReply.
     }
 
     /** Pays for a page on either side, and returns how long that side holds it back. */
-    static long spend(BackgroundBudget budget, Scan.Page page) {
+    static long spend(BackgroundBudget budget, Page<Scan.Entry, Key> page) {
         return budget.spendWithin(BackgroundBudget.costBytes(page), PATIENCE_NANOS / 2);
     }
 

@@ -7,6 +7,7 @@ import coterie.replication.shard.ShardContext;
 import coterie.ring.HashRange;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
+import coterie.storage.Page;
 import coterie.storage.Scan;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -90,7 +91,7 @@ public final class Scrub {
         }
     }
 
-    private void scanned(Scan.@Nullable Page page) {
+    private void scanned(@Nullable Page<Scan.Entry, Key> page) {
         if (page == null) {
             shard.environment().after(RETRY_NANOS, this::step);
             return;

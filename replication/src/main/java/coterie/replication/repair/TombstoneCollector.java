@@ -13,6 +13,7 @@ import coterie.ring.PartitionId;
 import coterie.storage.Collect;
 import coterie.storage.Expected;
 import coterie.storage.Held;
+import coterie.storage.Page;
 import coterie.storage.Scan;
 import coterie.storage.TombstoneScan;
 import coterie.storage.version.CausalContext;
@@ -188,7 +189,7 @@ public final class TombstoneCollector {
 
     private void visit(PartitionId partition, @Nullable Key after) {
         shard.engine()
-                .tombstones(
+                .scan(
                         new TombstoneScan(partition, after, PAGE),
                         page -> {
                             if (page == null) {
@@ -199,7 +200,8 @@ public final class TombstoneCollector {
                         });
     }
 
-    private void visited(PartitionId partition, @Nullable Key after, TombstoneScan.Page page) {
+    private void visited(
+            PartitionId partition, @Nullable Key after, Page<TombstoneScan.Entry, Key> page) {
         Key resume = page.resumeAfter();
         Runnable then = resume == null ? this::next : () -> visit(partition, resume);
         List<Ripe> ripe = new ArrayList<>();
@@ -338,7 +340,7 @@ public final class TombstoneCollector {
         Set<Key> wanted = new TreeSet<>();
         asked.forEach(one -> wanted.add(one.expected().key()));
         shard.engine()
-                .tombstones(
+                .scan(
                         new TombstoneScan(partition, after, PAGE),
                         page -> {
                             if (page == null) {

@@ -12,6 +12,7 @@ import coterie.ring.NodeId;
 import coterie.storage.Expected;
 import coterie.storage.Held;
 import coterie.storage.Hint;
+import coterie.storage.Page;
 import coterie.storage.Scan;
 import coterie.storage.StoredRecord;
 import coterie.storage.merkle.TreeQuery;
@@ -128,7 +129,7 @@ final class TransferSource {
     }
 
     /** As much of the page as fits an answer, but one record at least. */
-    private void answer(NodeId from, RepairRequest.FetchRecords fetch, Scan.Page page) {
+    private void answer(NodeId from, RepairRequest.FetchRecords fetch, Page<Scan.Entry, Key> page) {
         List<RepairReply.Copy> copies = new ArrayList<>(page.entries().size());
         long bytes = 0;
         Key last = fetch.after();

@@ -186,7 +186,7 @@ public final class Replica {
                         Math.clamp(request.limit(), 1, MAX_LISTED),
                         bucket.conflict() == Conflict.LAST_WRITE_WINS);
         shard.engine()
-                .list(
+                .scan(
                         listing,
                         page ->
                                 shard.reply(
@@ -199,7 +199,7 @@ public final class Replica {
                                                 : new Reply.Keys(
                                                         request.id(),
                                                         shard.epoch(),
-                                                        page.keys(),
+                                                        page.entries(),
                                                         page.resumeAfter(),
                                                         completeness.countsFor(
                                                                 request.partition(),

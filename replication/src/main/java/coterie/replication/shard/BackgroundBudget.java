@@ -1,5 +1,7 @@
 package coterie.replication.shard;
 
+import coterie.ring.Key;
+import coterie.storage.Page;
 import coterie.storage.Scan;
 import java.util.Arrays;
 
@@ -146,7 +148,7 @@ public final class BackgroundBudget {
     }
 
     /** What it costs to read a page of records. */
-    public static long costBytes(Scan.Page page) {
+    public static long costBytes(Page<Scan.Entry, Key> page) {
         long bytes = 0;
         for (Scan.Entry entry : page.entries()) {
             bytes += ENTRY_BYTES + entry.held().siblings().sizeBytes();

@@ -14,6 +14,7 @@ import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.storage.CellScan;
+import coterie.storage.Page;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -38,7 +39,7 @@ record RegisterSource(ShardContext shard, StrongPartitions partitions, Upkeep up
                         RegisterRequest.MAX_REGISTERS,
                         RegisterRequest.REGISTERS_BYTES);
         PartitionState state = Objects.requireNonNull(partitions.state(request.partition()));
-        shard.engine().scanCells(scan, page -> listener.accept(reply(request, state, page)));
+        shard.engine().scan(scan, page -> listener.accept(reply(request, state, page)));
     }
 
     private @Nullable Reply refusal(
@@ -59,7 +60,9 @@ record RegisterSource(ShardContext shard, StrongPartitions partitions, Upkeep up
     }
 
     private Reply reply(
-            RegisterRequest.Fetch request, PartitionState state, CellScan.@Nullable Page page) {
+            RegisterRequest.Fetch request,
+            PartitionState state,
+            @Nullable Page<CellScan.Entry, Key> page) {
         Reply refusal = refusal(request, request.partition(), request.salvages());
         if (refusal != null || page == null) {
             return refusal != null ? refusal : refused(request, Reason.OVERLOADED);

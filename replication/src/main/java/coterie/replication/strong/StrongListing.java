@@ -92,7 +92,7 @@ record StrongListing(
                             keys.after(),
                             Math.clamp(keys.limit(), 1, RegisterRequest.MAX_REGISTERS));
             shard.engine()
-                    .listCells(
+                    .scan(
                             new CellListing(listing, RegisterRequest.REGISTERS_BYTES),
                             page -> answer(request, page, listener));
         }
@@ -103,9 +103,9 @@ record StrongListing(
      * there.
      */
     private void answer(
-            ListRegisters request, CellListing.@Nullable Page page, Consumer<Reply> listener) {
+            ListRegisters request, CellListing.@Nullable Result cells, Consumer<Reply> listener) {
         SortedMap<Integer, Key> held = new TreeMap<>();
-        Reply reply = reply(request, page, held);
+        Reply reply = reply(request, cells, held);
         if (held.isEmpty() || !(reply instanceof Listed listed)) {
             listener.accept(reply);
             return;
@@ -141,19 +141,19 @@ record StrongListing(
 
     /** Notes in {@code held} the places of the keys whose presence depends on an intent. */
     private Reply reply(
-            ListRegisters request, CellListing.@Nullable Page page, Map<Integer, Key> held) {
-        if (page == null) {
+            ListRegisters request, CellListing.@Nullable Result cells, Map<Integer, Key> held) {
+        if (cells == null) {
             return refused(request, Reason.OVERLOADED);
         }
         if (!request.epoch().equals(shard.epoch())) {
             return refused(request, Reason.OTHER_EPOCH);
         }
-        PartitionState partition = Acceptors.now(shard).partition(page.own());
+        PartitionState partition = Acceptors.now(shard).partition(cells.own());
         if (partition == null || (partition.part() == Part.MEMBER && !partition.whole())) {
             return refused(request, Reason.NOT_READY);
         }
-        List<Listed.Entry> entries = new ArrayList<>(page.entries().size());
-        for (CellScan.Entry entry : page.entries()) {
+        List<Listed.Entry> entries = new ArrayList<>(cells.page().entries().size());
+        for (CellScan.Entry entry : cells.page().entries()) {
             KeyCell cell = KeyCell.ifSound(entry.cell(), partition);
             if (cell == null) {
                 upkeep.repair(entry.key());
@@ -172,6 +172,7 @@ record StrongListing(
                             isGone ? Ballot.NONE : register.ballot(),
                             !isGone && register.state().isPresent()));
         }
-        return new Listed(request.id(), request.epoch(), entries, page.resumeAfter() != null);
+        return new Listed(
+                request.id(), request.epoch(), entries, cells.page().resumeAfter() != null);
     }
 }

@@ -18,6 +18,7 @@ import coterie.storage.CellListener;
 import coterie.storage.CellScan;
 import coterie.storage.CellUpdate;
 import coterie.storage.Cells;
+import coterie.storage.Page;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -79,12 +80,10 @@ final class Sweep {
 
     void step() {
         shard.engine()
-                .scanCells(
-                        new CellScan(partition, position, STEP_REGISTERS, STEP_BYTES),
-                        this::scanned);
+                .scan(new CellScan(partition, position, STEP_REGISTERS, STEP_BYTES), this::scanned);
     }
 
-    private void scanned(CellScan.@Nullable Page page) {
+    private void scanned(@Nullable Page<CellScan.Entry, Key> page) {
         if (state.epoch() != shard.epoch().value()) {
             listener.accept(result());
             return;

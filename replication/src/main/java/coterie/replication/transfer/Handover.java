@@ -8,6 +8,7 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.Held;
+import coterie.storage.Page;
 import coterie.storage.Scan;
 import coterie.storage.StoredRecord;
 import coterie.storage.merkle.TreeQuery;
@@ -130,7 +131,7 @@ final class Handover {
                         });
     }
 
-    private void read(Scan.Page page, Consumer<Boolean> listener) {
+    private void read(Page<Scan.Entry, Key> page, Consumer<Boolean> listener) {
         List<HandoverPage.One> beyond = new ArrayList<>();
         for (Scan.Entry entry : page.entries()) {
             if (entry.held() instanceof Held.Found(StoredRecord record)
@@ -148,7 +149,7 @@ final class Handover {
     }
 
     private void handOver(
-            Scan.Page page, List<HandoverPage.One> beyond, Consumer<Boolean> listener) {
+            Page<Scan.Entry, Key> page, List<HandoverPage.One> beyond, Consumer<Boolean> listener) {
         if (!shard.epoch().equals(epoch)) {
             listener.accept(false);
         } else if (beyond.isEmpty()) {
@@ -172,7 +173,7 @@ final class Handover {
         }
     }
 
-    private void goOn(Scan.Page page, Consumer<Boolean> listener) {
+    private void goOn(Page<Scan.Entry, Key> page, Consumer<Boolean> listener) {
         after = page.resumeAfter();
         if (after != null) {
             step(listener);

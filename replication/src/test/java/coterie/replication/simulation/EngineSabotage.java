@@ -11,10 +11,12 @@ import coterie.storage.HintCount;
 import coterie.storage.HintScan;
 import coterie.storage.Merge;
 import coterie.storage.OwedChange;
+import coterie.storage.Page;
 import coterie.storage.SharedRecord;
 import coterie.storage.Slot;
 import coterie.storage.StorageEngine;
 import coterie.storage.StoredRecord;
+import coterie.storage.TableScan;
 import coterie.storage.Update;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeView;
@@ -51,7 +53,7 @@ final class EngineSabotage {
         if (fault == Fault.DROPS_HINTS) {
             for (HintCount count : engine.hintCounts()) {
                 HintScan all = new HintScan(count.target(), 0, Integer.MAX_VALUE, Long.MAX_VALUE);
-                engine.hints(
+                engine.scan(
                         all,
                         page -> {
                             if (page != null) {
@@ -118,12 +120,12 @@ final class EngineSabotage {
     }
 
     /** What the node is shown of its hints. */
-    HintScan.@Nullable Page shown(HintScan.@Nullable Page page) {
-        return page != null && fault == Fault.UNCOUNTS_HINTS
-                ? new HintScan.Page(
-                        page.entries().stream().map(EngineSabotage::uncounted).toList(),
-                        page.resumeAfter())
-                : page;
+    @SuppressWarnings("unchecked") // the page of a HintScan
+    <P> @Nullable P shown(TableScan<P> scan, @Nullable P page) {
+        if (page != null && scan instanceof HintScan && fault == Fault.UNCOUNTS_HINTS) {
+            ((Page<HintScan.Entry, Long>) page).entries().replaceAll(EngineSabotage::uncounted);
+        }
+        return page;
     }
 
     private static HintScan.Entry uncounted(HintScan.Entry entry) {

@@ -4,27 +4,22 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.CellListener;
-import coterie.storage.CellListing;
 import coterie.storage.CellReader;
-import coterie.storage.CellScan;
 import coterie.storage.CellUpdate;
 import coterie.storage.Change;
 import coterie.storage.Collect;
 import coterie.storage.CoordinatedWrite;
 import coterie.storage.Held;
 import coterie.storage.HintCount;
-import coterie.storage.HintScan;
 import coterie.storage.KeepWritten;
-import coterie.storage.Listing;
 import coterie.storage.Owed;
 import coterie.storage.OwedChange;
-import coterie.storage.Scan;
 import coterie.storage.Slot;
 import coterie.storage.Step;
 import coterie.storage.StorageEngine;
 import coterie.storage.StorageStatistics;
 import coterie.storage.StoredRecord;
-import coterie.storage.TombstoneScan;
+import coterie.storage.TableScan;
 import coterie.storage.Update;
 import coterie.storage.UpdateListener;
 import coterie.storage.UpdateOutcome;
@@ -229,8 +224,8 @@ final class ObservedEngine implements StorageEngine {
     }
 
     @Override
-    public void scan(Scan scan, Consumer<Scan.@Nullable Page> listener) {
-        engine.scan(scan, listener);
+    public <P> void scan(TableScan<P> scan, Consumer<@Nullable P> listener) {
+        engine.scan(scan, page -> listener.accept(engineSabotage.shown(scan, page)));
     }
 
     @Override
@@ -244,23 +239,8 @@ final class ObservedEngine implements StorageEngine {
     }
 
     @Override
-    public void list(Listing listing, Consumer<Listing.@Nullable Page> listener) {
-        engine.list(listing, listener);
-    }
-
-    @Override
-    public void hints(HintScan scan, Consumer<HintScan.@Nullable Page> listener) {
-        engine.hints(scan, page -> listener.accept(engineSabotage.shown(page)));
-    }
-
-    @Override
     public List<HintCount> hintCounts() {
         return engine.hintCounts();
-    }
-
-    @Override
-    public void tombstones(TombstoneScan scan, Consumer<TombstoneScan.@Nullable Page> listener) {
-        engine.tombstones(scan, listener);
     }
 
     @Override
@@ -294,16 +274,6 @@ final class ObservedEngine implements StorageEngine {
     @Override
     public void readCells(Key key, CellReader listener) {
         engine.readCells(key, listener);
-    }
-
-    @Override
-    public void scanCells(CellScan scan, Consumer<CellScan.@Nullable Page> listener) {
-        engine.scanCells(scan, listener);
-    }
-
-    @Override
-    public void listCells(CellListing listing, Consumer<CellListing.@Nullable Page> listener) {
-        engine.listCells(listing, listener);
     }
 
     @Override

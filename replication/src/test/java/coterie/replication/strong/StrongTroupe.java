@@ -113,7 +113,7 @@ final class StrongTroupe {
         List<CellScan.Entry> all = new ArrayList<>();
         for (PartitionId partition : troupe.membership().ring().partitioner().all()) {
             troupe.engine(node)
-                    .scanCells(
+                    .scan(
                             new CellScan(partition, null, 10_000, 1L << 30),
                             page -> all.addAll(Objects.requireNonNull(page).entries()));
             troupe.pass(10);

@@ -4,23 +4,18 @@ import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
 import coterie.storage.CellListener;
-import coterie.storage.CellListing;
 import coterie.storage.CellReader;
-import coterie.storage.CellScan;
 import coterie.storage.CellUpdate;
 import coterie.storage.DiscardDamaged;
 import coterie.storage.Held;
 import coterie.storage.HintCount;
-import coterie.storage.HintScan;
-import coterie.storage.Listing;
 import coterie.storage.Owed;
 import coterie.storage.OwedChange;
-import coterie.storage.Scan;
 import coterie.storage.Slot;
 import coterie.storage.Step;
 import coterie.storage.StorageEngine;
 import coterie.storage.StorageStatistics;
-import coterie.storage.TombstoneScan;
+import coterie.storage.TableScan;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.UpdateOutcome.Cause;
 import coterie.storage.codec.MalformedException;
@@ -212,18 +207,8 @@ public final class Engine implements StorageEngine {
     }
 
     @Override
-    public void scan(Scan scan, Consumer<Scan.@Nullable Page> listener) {
-        reader.scan(scan, listener);
-    }
-
-    @Override
-    public void list(Listing listing, Consumer<Listing.@Nullable Page> listener) {
-        reader.list(listing, listener);
-    }
-
-    @Override
-    public void hints(HintScan scan, Consumer<HintScan.@Nullable Page> listener) {
-        reader.hints(scan, this::discard, listener);
+    public <P> void scan(TableScan<P> scan, Consumer<@Nullable P> listener) {
+        reader.scan(scan, this::discard, listener);
     }
 
     private void discard(Slot.Hint slot, long order) {
@@ -233,11 +218,6 @@ public final class Engine implements StorageEngine {
     @Override
     public List<HintCount> hintCounts() {
         return List.copyOf(groups.ledger().hints().values());
-    }
-
-    @Override
-    public void tombstones(TombstoneScan scan, Consumer<TombstoneScan.@Nullable Page> listener) {
-        reader.tombstones(scan, listener);
     }
 
     @Override
@@ -266,16 +246,6 @@ public final class Engine implements StorageEngine {
                             cells -> cells.ofKey().sizeBytes()),
                     cells -> listener.read(cells.ofPartition(), cells.ofKey()));
         }
-    }
-
-    @Override
-    public void scanCells(CellScan scan, Consumer<CellScan.@Nullable Page> listener) {
-        reader.scanCells(scan, listener);
-    }
-
-    @Override
-    public void listCells(CellListing listing, Consumer<CellListing.@Nullable Page> listener) {
-        reader.listCells(listing, listener);
     }
 
     @Override

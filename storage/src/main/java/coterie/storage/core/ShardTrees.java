@@ -1,7 +1,10 @@
 package coterie.storage.core;
 
+import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
+import coterie.storage.Page;
+import coterie.storage.Scan;
 import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
@@ -30,14 +33,12 @@ final class ShardTrees {
     private final Partitioner partitioner;
     private final Host host;
     private final TreeUpkeep upkeep;
-    private final PartitionScan scans;
 
     private ShardTrees(Tables tables, Partitioner partitioner, TreeUpkeep upkeep, Host host) {
         this.tables = tables;
         this.partitioner = partitioner;
         this.upkeep = upkeep;
         this.host = host;
-        this.scans = new PartitionScan(tables);
     }
 
     /**
@@ -99,9 +100,7 @@ final class ShardTrees {
                     host.post(() -> listener.accept(view));
                 }
                 case Question.OfRehash(var rehash, var listener) -> {
-                    Rehash.Step step =
-                            upkeep.rehash(
-                                    rehash, scan -> scans.read(scan, tables.writing(), synced));
+                    Rehash.Step step = upkeep.rehash(rehash, scan -> read(scan, synced));
                     host.post(() -> listener.accept(step));
                     goOn = false;
                 }
@@ -133,5 +132,11 @@ final class ShardTrees {
             rows.put(key.toBytes(), row.toBytes());
         }
         return rows;
+    }
+
+    private Page<Scan.Entry, Key> read(Scan scan, Above synced) {
+        try (ReadView view = tables.writing().renew()) {
+            return new PageReader(synced, view).records(scan);
+        }
     }
 }

@@ -188,7 +188,7 @@ final class Tables {
      */
     void damaged(Table table, MalformedException cause) {
         damaged.increment();
-        if (table == Table.CELLS) {
+        if (table == Table.CELLS || table == Table.RECORDS) {
             return;
         }
         log.log(

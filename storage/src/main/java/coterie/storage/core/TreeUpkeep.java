@@ -4,6 +4,7 @@ import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
 import coterie.storage.Held;
+import coterie.storage.Page;
 import coterie.storage.Scan;
 import coterie.storage.StoredRecord;
 import coterie.storage.merkle.Counted;
@@ -91,7 +92,7 @@ public final class TreeUpkeep {
      *
      * @param committed reads a step of what the last commit left
      */
-    public Rehash.Step rehash(Rehash rehash, Function<Scan, Scan.Page> committed) {
+    public Rehash.Step rehash(Rehash rehash, Function<Scan, Page<Scan.Entry, Key>> committed) {
         PartitionId partition = rehash.partition();
         int first = rehash.firstLeaf();
         int last = rehash.lastLeaf();
@@ -106,7 +107,7 @@ public final class TreeUpkeep {
             if (stretch == null) {
                 break;
             }
-            Scan.Page page =
+            Page<Scan.Entry, Key> page =
                     committed.apply(
                             new Scan(
                                     partition,

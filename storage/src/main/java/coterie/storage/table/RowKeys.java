@@ -9,7 +9,7 @@ import coterie.storage.codec.Output;
 import coterie.storage.codec.OwedCodec;
 
 /** The keys of rows. */
-final class RowKeys {
+public final class RowKeys {
 
     private RowKeys() {}
 
@@ -19,19 +19,25 @@ final class RowKeys {
         return out.toBytes();
     }
 
-    static byte[] hintOrder(NodeId target, long order) {
+    public static byte[] target(NodeId target) {
+        Output out = new Output();
+        KeyCodec.encodeTarget(out, target);
+        return out.toBytes();
+    }
+
+    public static byte[] hintOrder(NodeId target, long order) {
         Output out = new Output();
         KeyCodec.encodeHintOrderKey(out, target, order);
         return out.toBytes();
     }
 
-    static byte[] partition(PartitionId partition) {
+    public static byte[] partition(PartitionId partition) {
         Output out = new Output();
         out.u16(partition.value());
         return out.toBytes();
     }
 
-    static byte[] listing(PartitionId partition, String bucket, byte[] key) {
+    public static byte[] listing(PartitionId partition, String bucket, byte[] key) {
         Output out = new Output(KeyCodec.MAX_BYTES);
         KeyCodec.encodeListingKey(out, partition, bucket, key);
         return out.toBytes();

@@ -5,7 +5,6 @@ import coterie.ring.NodeId;
 import coterie.storage.Held;
 import coterie.storage.HeldHint;
 import coterie.storage.Hint;
-import coterie.storage.HintScan;
 import coterie.storage.Slot;
 import coterie.storage.StoredRecord;
 import coterie.storage.TombstoneScan;
@@ -13,18 +12,15 @@ import coterie.storage.codec.HintCodec;
 import coterie.storage.codec.Input;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.MalformedException;
-import coterie.storage.codec.Output;
 import coterie.storage.codec.VersionCodec;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.DivergedException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
 import java.util.SortedSet;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the side tables. */
@@ -33,6 +29,11 @@ public final class SideReader {
     private static final byte[] ANY = {0};
 
     private SideReader() {}
+
+    /** The hint in a slot. */
+    public static HeldHint hint(Rows rows, Slot.Hint slot) {
+        return held(rows.get(Table.HINTS, RowKeys.hint(slot)), rows);
+    }
 
     static HeldHint held(@Nullable ByteBuffer value, Rows rows) {
         if (value == null) {
@@ -59,60 +60,17 @@ public final class SideReader {
         void found(Slot.Hint slot, long order);
     }
 
-    /** A step through the hints of a target, oldest first. */
-    public static HintScan.Page hints(Rows rows, HintScan scan, Unreadable unreadable) {
-        List<HintScan.Entry> entries = new ArrayList<>();
-        long[] bytes = {0};
-        List<Placed> placed = new ArrayList<>();
-        SortedSet<Long> illegible = new TreeSet<>();
-        boolean[] atEnd = {true};
-        rows.walk(
-                Table.HINT_ORDER,
-                target(scan.target()),
-                RowKeys.hintOrder(scan.target(), scan.afterOrder()),
-                (key, value) -> {
-                    boolean full = bytes[0] >= scan.maxBytes() && !placed.isEmpty();
-                    if (placed.size() >= scan.maxHints() || full) {
-                        atEnd[0] = false;
-                        return false;
-                    }
-                    long order = key.getLong(key.limit() - Long.BYTES);
-                    try {
-                        HintCodec.Row row = HintCodec.decodeRow(value);
-                        placed.add(new Placed(order, row.key()));
-                        bytes[0] += row.weightBytes();
-                    } catch (MalformedException e) {
-                        rows.damaged(Table.HINT_ORDER, e);
-                        illegible.add(order);
-                    }
-                    return true;
-                });
-        for (Placed one : placed) {
-            Slot.Hint slot = new Slot.Hint(scan.target(), one.key());
-            HeldHint held = held(rows.get(Table.HINTS, RowKeys.hint(slot)), rows);
-            if (held instanceof HeldHint.Found(Hint hint) && hint.order() == one.order()) {
-                entries.add(new HintScan.Entry(one.key(), hint));
-            } else {
-                unreadable.found(slot, one.order());
-            }
-        }
-        if (!illegible.isEmpty()) {
-            seek(rows, scan.target(), illegible, unreadable);
-        }
-        return new HintScan.Page(entries, atEnd[0] ? null : placed.getLast().order());
-    }
-
     /**
      * Looks through all hints of a target for those under some numbers whose rows cannot be read. A
      * number that no hint bears may be that of one which is damaged itself. Costly, and done once
      * for a damage of the disk.
      */
-    private static void seek(
+    public static void seek(
             Rows rows, NodeId target, SortedSet<Long> orders, Unreadable unreadable) {
         Deque<Slot.Hint> damaged = new ArrayDeque<>();
         rows.walk(
                 Table.HINTS,
-                target(target),
+                RowKeys.target(target),
                 null,
                 (key, value) -> {
                     try {
@@ -162,40 +120,8 @@ public final class SideReader {
         return greatest[0];
     }
 
-    private record Placed(long order, Key key) {}
-
-    private static byte[] target(NodeId target) {
-        Output out = new Output();
-        KeyCodec.encodeTarget(out, target);
-        return out.toBytes();
-    }
-
-    /** A step through the records of a partition of which something is to be forgotten. */
-    public static TombstoneScan.Page tombstones(Rows rows, TombstoneScan scan) {
-        Key after = scan.after();
-        List<TombstoneScan.Entry> entries = new ArrayList<>();
-        boolean[] atEnd = {true};
-        rows.walk(
-                Table.TOMBSTONES,
-                RowKeys.partition(scan.partition()),
-                after == null ? null : KeyCodec.recordKey(scan.partition(), after),
-                (key, value) -> {
-                    if (entries.size() >= scan.maxRecords()) {
-                        atEnd[0] = false;
-                        return false;
-                    }
-                    try {
-                        entries.add(entry(KeyCodec.decodeRecordKey(key), value));
-                    } catch (MalformedException e) {
-                        rows.damaged(Table.TOMBSTONES, e);
-                    }
-                    return true;
-                });
-        return new TombstoneScan.Page(entries, atEnd[0] ? null : entries.getLast().key());
-    }
-
     /** Rows of records that go whole end after the time, as all did in format 2's first version. */
-    static TombstoneScan.Entry entry(Key key, ByteBuffer value) throws MalformedException {
+    public static TombstoneScan.Entry entry(Key key, ByteBuffer value) throws MalformedException {
         Input in = new Input(value);
         long commit = in.u64();
         long storedAtMillis = in.u64();
@@ -214,9 +140,8 @@ public final class SideReader {
     public static Held withHints(Held own, Key key, Rows rows, Collection<NodeId> targets) {
         Held all = own;
         for (NodeId target : targets) {
-            byte[] rowKey = RowKeys.hint(new Slot.Hint(target, key));
             all =
-                    switch (held(rows.get(Table.HINTS, rowKey), rows)) {
+                    switch (hint(rows, new Slot.Hint(target, key))) {
                         case HeldHint.Missing _ -> all;
                         case HeldHint.Damaged _ -> unverified(all);
                         case HeldHint.Found(Hint hint) -> joined(all, hint.record());

@@ -183,9 +183,9 @@ class SimulatedShardTest {
         PartitionId partition = EngineHarness.PARTITIONER.of(KEY);
         List<@Nullable Object> pages = new ArrayList<>();
         harness.engine().scan(new Scan(partition, null, 9, 999), pages::add);
-        harness.engine().list(new Listing(partition, "b", new byte[0], null, 9), pages::add);
-        harness.engine().hints(new HintScan(new NodeId("n2"), 0, 9, 999), pages::add);
-        harness.engine().tombstones(new TombstoneScan(partition, null, 9), pages::add);
+        harness.engine().scan(new Listing(partition, "b", new byte[0], null, 9), pages::add);
+        harness.engine().scan(new HintScan(new NodeId("n2"), 0, 9, 999), pages::add);
+        harness.engine().scan(new TombstoneScan(partition, null, 9), pages::add);
         harness.runUntil(() -> pages.size() == 4);
 
         assertThat(pages).containsOnlyNulls();

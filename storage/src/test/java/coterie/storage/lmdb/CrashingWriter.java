@@ -140,7 +140,7 @@ final class CrashingWriter {
 
     private static void tellHints(Engine engine) throws InterruptedException {
         CountDownLatch told = new CountDownLatch(1);
-        engine.hints(
+        engine.scan(
                 new HintScan(ABSENT, 0, Integer.MAX_VALUE, Long.MAX_VALUE),
                 page -> {
                     for (HintScan.Entry entry : page.entries()) {

@@ -6,6 +6,7 @@ import coterie.ring.Key;
 import coterie.storage.Change;
 import coterie.storage.Held;
 import coterie.storage.Listing;
+import coterie.storage.Page;
 import coterie.storage.Scan;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.core.StorageSettings;
@@ -81,15 +82,16 @@ final class LmdbEngineTest {
             for (var partition : Shop.PARTITIONER.all()) {
                 Key after = null;
                 do {
-                    Scan.Page page = shop.scan(new Scan(partition, after, 3, 1 << 20));
+                    Page<Scan.Entry, Key> page = shop.scan(new Scan(partition, after, 3, 1 << 20));
                     scanned += page.entries().size();
                     after = page.resumeAfter();
                 } while (after != null);
                 byte[] afterKey = null;
                 do {
-                    Listing.Page page =
-                            shop.list(new Listing(partition, "shop", bytes("k"), afterKey, 2));
-                    page.keys().forEach(key -> listed.add(new String(key, StandardCharsets.UTF_8)));
+                    Page<byte[], byte[]> page =
+                            shop.scan(new Listing(partition, "shop", bytes("k"), afterKey, 2));
+                    page.entries()
+                            .forEach(key -> listed.add(new String(key, StandardCharsets.UTF_8)));
                     afterKey = page.resumeAfter();
                 } while (afterKey != null);
             }

@@ -13,6 +13,7 @@ import coterie.storage.HintScan;
 import coterie.storage.KeepWritten;
 import coterie.storage.Owed;
 import coterie.storage.OwedChange;
+import coterie.storage.Page;
 import coterie.storage.Slot;
 import coterie.storage.Step;
 import coterie.storage.StoredRecord;
@@ -69,15 +70,14 @@ final class LmdbSideTableTest {
     }
 
     private static List<HintScan.Entry> hints(Shop shop) {
-        CompletableFuture<HintScan.Page> page = new CompletableFuture<>();
-        shop.engine.hints(new HintScan(N2, 0, 100, 1 << 20), page::complete);
+        CompletableFuture<Page<HintScan.Entry, Long>> page = new CompletableFuture<>();
+        shop.engine.scan(new HintScan(N2, 0, 100, 1 << 20), page::complete);
         return page.join().entries();
     }
 
     private static List<TombstoneScan.Entry> tombstones(Shop shop) {
-        CompletableFuture<TombstoneScan.Page> page = new CompletableFuture<>();
-        shop.engine.tombstones(
-                new TombstoneScan(Shop.PARTITIONER.of(KEY), null, 10), page::complete);
+        CompletableFuture<Page<TombstoneScan.Entry, Key>> page = new CompletableFuture<>();
+        shop.engine.scan(new TombstoneScan(Shop.PARTITIONER.of(KEY), null, 10), page::complete);
         return page.join().entries();
     }
 

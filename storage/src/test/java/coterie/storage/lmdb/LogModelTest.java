@@ -8,6 +8,7 @@ import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
 import coterie.storage.Held;
 import coterie.storage.Listing;
+import coterie.storage.Page;
 import coterie.storage.Scan;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.core.Inside;
@@ -185,7 +186,7 @@ final class LogModelTest {
             Key after = null;
             do {
                 int most = random.nextInt(1, 10);
-                Scan.Page page = shop.scan(new Scan(partition, after, most, 1 << 20));
+                Page<Scan.Entry, Key> page = shop.scan(new Scan(partition, after, most, 1 << 20));
                 entries.addAll(page.entries());
                 after = page.resumeAfter();
             } while (after != null);
@@ -197,9 +198,9 @@ final class LogModelTest {
             byte[] after = null;
             do {
                 int most = random.nextInt(1, 10);
-                Listing.Page page =
-                        shop.list(new Listing(partition, "shop", new byte[0], after, most));
-                page.keys().forEach(key -> keys.add(Key.of("shop", key)));
+                Page<byte[], byte[]> page =
+                        shop.scan(new Listing(partition, "shop", new byte[0], after, most));
+                page.entries().forEach(key -> keys.add(Key.of("shop", key)));
                 after = page.resumeAfter();
             } while (after != null);
             return keys;

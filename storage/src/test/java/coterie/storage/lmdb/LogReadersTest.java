@@ -179,8 +179,8 @@ final class LogReadersTest {
             for (var partition : Shop.PARTITIONER.all()) {
                 scanned += shop.scan(new Scan(partition, null, 1_000, 1 << 20)).entries().size();
                 listed +=
-                        shop.list(new Listing(partition, "shop", new byte[0], null, 1_000))
-                                .keys()
+                        shop.scan(new Listing(partition, "shop", new byte[0], null, 1_000))
+                                .entries()
                                 .size();
             }
             assertThat(scanned).isEqualTo(KEYS);

@@ -4,9 +4,8 @@ import coterie.ring.Key;
 import coterie.ring.Partitioner;
 import coterie.storage.CoordinatedWrite;
 import coterie.storage.Held;
-import coterie.storage.Listing;
-import coterie.storage.Scan;
 import coterie.storage.SiblingLimits;
+import coterie.storage.TableScan;
 import coterie.storage.Update;
 import coterie.storage.UpdateListener;
 import coterie.storage.UpdateOutcome;
@@ -90,12 +89,8 @@ final class Shop implements AutoCloseable {
         return ask(answer -> engine.read(key, answer));
     }
 
-    Scan.Page scan(Scan scan) {
+    <P> P scan(TableScan<P> scan) {
         return ask(answer -> engine.scan(scan, answer));
-    }
-
-    Listing.Page list(Listing listing) {
-        return ask(answer -> engine.list(listing, answer));
     }
 
     private <T> T ask(Consumer<Consumer<T>> question) {

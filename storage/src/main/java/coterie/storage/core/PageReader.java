@@ -1,0 +1,268 @@
+package coterie.storage.core;
+
+import coterie.ring.HashRange;
+import coterie.ring.Key;
+import coterie.ring.PartitionId;
+import coterie.storage.Cell;
+import coterie.storage.CellListing;
+import coterie.storage.CellScan;
+import coterie.storage.Held;
+import coterie.storage.HeldHint;
+import coterie.storage.Hint;
+import coterie.storage.HintScan;
+import coterie.storage.Listing;
+import coterie.storage.Page;
+import coterie.storage.Scan;
+import coterie.storage.Slot;
+import coterie.storage.TableScan;
+import coterie.storage.TombstoneScan;
+import coterie.storage.codec.HintCodec;
+import coterie.storage.codec.KeyCodec;
+import coterie.storage.codec.MalformedException;
+import coterie.storage.table.CellRows;
+import coterie.storage.table.RowKeys;
+import coterie.storage.table.Rows;
+import coterie.storage.table.SideReader;
+import coterie.storage.table.Table;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads pages of the tables from one snapshot. Each kind of scan only decodes rows for one bounded
+ * walk.
+ */
+final class PageReader {
+
+    /** The least that a key costs in a listing, which bounds a step among many deleted keys. */
+    private static final long MIN_LISTED_BYTES = 16L << 10;
+
+    private static final long MAX_LISTED_BYTES = 1_000 * MIN_LISTED_BYTES;
+
+    private final Above above;
+    private final ReadView view;
+    private final Rows rows;
+
+    /**
+     * @param above taken before the view was opened
+     */
+    PageReader(Above above, ReadView view) {
+        this.above = above;
+        this.view = view;
+        this.rows = new LayeredRows(above, view);
+    }
+
+    /**
+     * The keys to walk through.
+     *
+     * @param from the least key
+     * @param isBeforeEnd false from the first key after the range
+     */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    private record Range(Table table, byte[] prefix, byte[] from, Predicate<byte[]> isBeforeEnd) {
+
+        static Range after(Table table, byte[] prefix, byte @Nullable [] after) {
+            boolean resumes = after != null && Arrays.compareUnsigned(after, prefix) >= 0;
+            return new Range(
+                    table,
+                    prefix,
+                    resumes && after != null ? Walk.behind(after) : prefix,
+                    _ -> true);
+        }
+    }
+
+    /** A decoded row. Without an entry, it only advances the walk. */
+    private record Decoded<E, C>(@Nullable E entry, C position, long bytes) {}
+
+    private interface Decoder<E, C> {
+        Decoded<E, C> decode(byte[] key, ByteBuffer value) throws MalformedException;
+    }
+
+    private <E, C> Page<E, C> walk(
+            Range range, int maxEntries, long maxBytes, Decoder<E, C> decoder) {
+        List<E> entries = new ArrayList<>();
+        long bytes = 0;
+        C last = null;
+        try (Walk walk = new Walk(above, view, range.table(), range.prefix(), range.from())) {
+            while (walk.next() && range.isBeforeEnd().test(walk.key())) {
+                ByteBuffer value = walk.value();
+                if (value == null) {
+                    continue;
+                }
+                if (last != null && (entries.size() >= maxEntries || bytes >= maxBytes)) {
+                    return new Page<>(entries, last);
+                }
+                try {
+                    Decoded<E, C> row = decoder.decode(walk.key(), value);
+                    if (row.entry() != null) {
+                        entries.add(row.entry());
+                    }
+                    last = row.position();
+                    bytes += row.bytes();
+                } catch (MalformedException e) {
+                    view.damaged(range.table(), e);
+                }
+            }
+        }
+        return new Page<>(entries, null);
+    }
+
+    @SuppressWarnings("unchecked") // each case returns the type that its scan declares
+    <P> P read(TableScan<P> request, SideReader.Unreadable unreadable) {
+        return (P)
+                switch (request) {
+                    case Scan scan -> records(scan);
+                    case Listing listing -> keys(listing);
+                    case HintScan scan -> hints(scan, unreadable);
+                    case TombstoneScan scan -> tombstones(scan);
+                    case CellScan scan -> cells(scan);
+                    case CellListing listing -> listedCells(listing);
+                };
+    }
+
+    Page<Scan.Entry, Key> records(Scan scan) {
+        HashRange hashes = scan.range() == null ? new HashRange(0, -1L) : scan.range();
+        byte[] prefix = RowKeys.partition(scan.partition());
+        byte[] from =
+                scan.after() == null
+                        ? ByteBuffer.allocate(prefix.length + Long.BYTES)
+                                .put(prefix)
+                                .putLong(hashes.first())
+                                .array()
+                        : Walk.behind(KeyCodec.recordKey(scan.partition(), scan.after()));
+        // A truncated key is reported when it is decoded.
+        Predicate<byte[]> isBeforeEnd =
+                row ->
+                        row.length < prefix.length + Long.BYTES
+                                || Long.compareUnsigned(
+                                                ByteBuffer.wrap(row).getLong(prefix.length),
+                                                hashes.last())
+                                        <= 0;
+        Range range = new Range(Table.RECORDS, prefix, from, isBeforeEnd);
+        return walk(
+                range,
+                scan.maxRecords(),
+                scan.maxBytes(),
+                (row, value) -> {
+                    long bytes = (long) row.length + value.remaining();
+                    Key key = ReadView.keyOf(row);
+                    return new Decoded<>(new Scan.Entry(key, view.decode(row, value)), key, bytes);
+                });
+    }
+
+    private Page<byte[], byte[]> keys(Listing listing) {
+        Range range = range(Table.LISTING, listing);
+        return walk(
+                range,
+                listing.limit(),
+                MAX_LISTED_BYTES,
+                (row, _) -> {
+                    Key key = listedKey(listing, range, row);
+                    byte[] recordKey = KeyCodec.recordKey(listing.partition(), key);
+                    Held applied = above.get(recordKey);
+                    Held held = applied != null ? applied : view.record(recordKey);
+                    boolean isLive =
+                            held instanceof Held.Damaged || listing.isLive(held.siblings());
+                    long bytes = Math.max(MIN_LISTED_BYTES, held.siblings().sizeBytes());
+                    return new Decoded<>(isLive ? key.bytes() : null, key.bytes(), bytes);
+                });
+    }
+
+    private CellListing.Result listedCells(CellListing listing) {
+        Listing keys = listing.keys();
+        Range range = range(Table.CELL_LISTING, keys);
+        Cell own = CellRows.own(rows, keys.partition());
+        Decoder<CellScan.Entry, Key> decoder =
+                (row, _) -> {
+                    Key key = listedKey(keys, range, row);
+                    Cell cell = CellRows.get(rows, keys.partition(), key);
+                    return new Decoded<>(
+                            new CellScan.Entry(key, cell),
+                            key,
+                            key.bytes().length + cell.sizeBytes());
+                };
+        return new CellListing.Result(own, walk(range, keys.limit(), listing.maxBytes(), decoder));
+    }
+
+    private static Range range(Table table, Listing listing) {
+        byte[] after = listing.after();
+        return Range.after(
+                table,
+                RowKeys.listing(listing.partition(), listing.bucket(), listing.prefix()),
+                after == null
+                        ? null
+                        : RowKeys.listing(listing.partition(), listing.bucket(), after));
+    }
+
+    private static Key listedKey(Listing listing, Range range, byte[] row) {
+        int start = range.prefix().length - listing.prefix().length;
+        return Key.of(listing.bucket(), Arrays.copyOfRange(row, start, row.length));
+    }
+
+    private Page<CellScan.Entry, Key> cells(CellScan scan) {
+        Range range = range(Table.CELLS, scan.partition(), scan.after());
+        return walk(
+                range,
+                scan.maxCells(),
+                scan.maxBytes(),
+                (row, value) -> {
+                    long bytes = (long) row.length + value.remaining();
+                    Key key = ReadView.keyOf(row);
+                    return new Decoded<>(
+                            new CellScan.Entry(key, CellRows.decode(rows, value)), key, bytes);
+                });
+    }
+
+    private Page<TombstoneScan.Entry, Key> tombstones(TombstoneScan scan) {
+        Range range = range(Table.TOMBSTONES, scan.partition(), scan.after());
+        return walk(
+                range,
+                scan.maxRecords(),
+                Long.MAX_VALUE,
+                (row, value) -> {
+                    Key key = ReadView.keyOf(row);
+                    return new Decoded<>(SideReader.entry(key, value), key, 0);
+                });
+    }
+
+    /** Skips the row whose key is the bare prefix: the partition's own cell. */
+    private static Range range(Table table, PartitionId partition, @Nullable Key after) {
+        byte[] prefix = RowKeys.partition(partition);
+        return Range.after(
+                table, prefix, after == null ? prefix : KeyCodec.recordKey(partition, after));
+    }
+
+    private Page<HintScan.Entry, Long> hints(HintScan scan, SideReader.Unreadable unreadable) {
+        SortedSet<Long> corrupt = new TreeSet<>();
+        Range range =
+                Range.after(
+                        Table.HINT_ORDER,
+                        RowKeys.target(scan.target()),
+                        RowKeys.hintOrder(scan.target(), scan.afterOrder()));
+        Decoder<HintScan.Entry, Long> decoder =
+                (row, value) -> {
+                    long order = ByteBuffer.wrap(row).getLong(row.length - Long.BYTES);
+                    corrupt.add(order); // unless it can be decoded
+                    HintCodec.Row index = HintCodec.decodeRow(value);
+                    corrupt.remove(order);
+                    Slot.Hint slot = new Slot.Hint(scan.target(), index.key());
+                    if (SideReader.hint(rows, slot) instanceof HeldHint.Found(Hint hint)
+                            && hint.order() == order) {
+                        return new Decoded<>(
+                                new HintScan.Entry(index.key(), hint), order, index.weightBytes());
+                    }
+                    unreadable.found(slot, order);
+                    return new Decoded<>(null, order, index.weightBytes());
+                };
+        Page<HintScan.Entry, Long> page = walk(range, scan.maxHints(), scan.maxBytes(), decoder);
+        if (!corrupt.isEmpty()) {
+            SideReader.seek(rows, scan.target(), corrupt, unreadable);
+        }
+        return page;
+    }
+}
