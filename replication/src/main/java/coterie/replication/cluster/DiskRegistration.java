@@ -3,6 +3,7 @@ package coterie.replication.cluster;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.agreed.Command;
 import coterie.replication.agreed.Disk;
+import coterie.replication.shard.Backoff;
 import coterie.replication.shard.Environment;
 import coterie.ring.NodeId;
 import java.util.function.BooleanSupplier;
@@ -24,8 +25,8 @@ public final class DiskRegistration implements DiskRegistry {
     /** How long one attempt lasts. */
     private static final long PATIENCE_NANOS = 5_000_000_000L;
 
-    static final long SHORTEST_PAUSE_NANOS = 250_000_000L;
-    static final long LONGEST_PAUSE_NANOS = 10_000_000_000L;
+    private static final long POLL_NANOS = 250_000_000L;
+    private static final Backoff RETRIES = new Backoff(500_000_000L, 20_000_000_000L);
 
     private final NodeId self;
     private final Agreement agreement;
@@ -35,7 +36,7 @@ public final class DiskRegistration implements DiskRegistry {
     private @Nullable Long disk;
     private @Nullable Command attempted;
     private boolean isWanted;
-    private long pauseNanos = SHORTEST_PAUSE_NANOS;
+    private int attempts;
 
     /**
      * Before the agreement's start.
@@ -60,7 +61,7 @@ public final class DiskRegistration implements DiskRegistry {
     @Override
     public void diskIs(long id) {
         disk = id;
-        pauseNanos = SHORTEST_PAUSE_NANOS;
+        attempts = 0;
         attemptUntilCopiesAreAgreed();
     }
 
@@ -89,7 +90,7 @@ public final class DiskRegistration implements DiskRegistry {
     private void attemptUntilCopiesAreAgreed() {
         attempt();
         if (!areCopiesAgreed()) {
-            environment.after(SHORTEST_PAUSE_NANOS, this::attemptUntilCopiesAreAgreed);
+            environment.after(POLL_NANOS, this::attemptUntilCopiesAreAgreed);
         }
     }
 
@@ -126,13 +127,11 @@ public final class DiskRegistration implements DiskRegistry {
 
     /** The pause grows, so that two nodes of one name do not end epoch after epoch. */
     private void attemptLater() {
-        long jitterNanos = environment.random().nextLong(pauseNanos);
         environment.after(
-                pauseNanos + jitterNanos,
+                RETRIES.nanos(attempts++, environment.random()),
                 () -> {
                     attempted = null;
                     attempt();
                 });
-        pauseNanos = Math.min(2 * pauseNanos, LONGEST_PAUSE_NANOS);
     }
 }

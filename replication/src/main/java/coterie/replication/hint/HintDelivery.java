@@ -1,5 +1,6 @@
 package coterie.replication.hint;
 
+import coterie.replication.shard.Backoff;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.NodeId;
 import coterie.storage.HintCount;
@@ -18,8 +19,7 @@ public final class HintDelivery {
 
     static final long LOOK_NANOS = 1_000_000_000L;
 
-    /** The longest pause between two attempts to bring a target its hints. */
-    static final long LONGEST_PAUSE_NANOS = 30_000_000_000L;
+    private static final Backoff RETRIES = new Backoff(LOOK_NANOS, 30_000_000_000L);
 
     private final ShardContext shard;
     private final Map<NodeId, Attempts> targets = new TreeMap<>();
@@ -28,10 +28,15 @@ public final class HintDelivery {
         this.shard = shard;
     }
 
-    private static final class Attempts {
+    private final class Attempts {
         private boolean underWay;
-        private long pauseNanos;
-        private long notBeforeNanos;
+        private int failures;
+        private long notBeforeNanos = shard.environment().nanos();
+
+        void reset() {
+            failures = 0;
+            notBeforeNanos = shard.environment().nanos();
+        }
     }
 
     /** Looks now, and at every interval from now on. */
@@ -44,8 +49,7 @@ public final class HintDelivery {
     public void back(NodeId peer) {
         Attempts attempts = targets.get(peer);
         if (attempts != null) {
-            attempts.pauseNanos = 0;
-            attempts.notBeforeNanos = shard.environment().nanos();
+            attempts.reset();
         }
         look();
     }
@@ -55,11 +59,7 @@ public final class HintDelivery {
      * have to take them.
      */
     public void ringChanged() {
-        targets.values()
-                .forEach(attempts -> {
-                    attempts.pauseNanos = 0;
-                    attempts.notBeforeNanos = shard.environment().nanos();
-                });
+        targets.values().forEach(Attempts::reset);
         look();
     }
 
@@ -70,14 +70,7 @@ public final class HintDelivery {
 
     private void look() {
         for (HintCount count : shard.engine().hintCounts()) {
-            Attempts attempts =
-                    targets.computeIfAbsent(
-                            count.target(),
-                            _ -> {
-                                Attempts first = new Attempts();
-                                first.notBeforeNanos = shard.environment().nanos();
-                                return first;
-                            });
+            Attempts attempts = targets.computeIfAbsent(count.target(), _ -> new Attempts());
             boolean inReach = shard.isInReach(count.target());
             boolean due = shard.environment().nanos() - attempts.notBeforeNanos >= 0;
             boolean isForOthers = isForOthers(count.target());
@@ -98,8 +91,11 @@ public final class HintDelivery {
 
     private void ended(Attempts attempts, boolean well) {
         attempts.underWay = false;
-        attempts.pauseNanos =
-                well ? 0 : Math.clamp(2 * attempts.pauseNanos, LOOK_NANOS, LONGEST_PAUSE_NANOS);
-        attempts.notBeforeNanos = shard.environment().nanos() + attempts.pauseNanos;
+        if (well) {
+            attempts.reset();
+        } else {
+            attempts.notBeforeNanos =
+                    shard.environment().nanos() + RETRIES.ceilingNanos(attempts.failures++);
+        }
     }
 }

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * later. A node that is about to go with the change waits for nobody: what it cannot bring to its
  * target it brings to others.
  */
-final class HintSession extends Delivery {
+final class HintSession extends Delivery<Boolean> {
 
     /** The most hints, and bytes of them, that are read ahead. */
     static final int PAGE_HINTS = 256;
@@ -53,7 +53,6 @@ final class HintSession extends Delivery {
 
     private final NodeId target;
     private final boolean inReach;
-    private final Consumer<Boolean> listener;
     private final Deque<HintScan.Entry> ahead = new ArrayDeque<>();
     private @Nullable Long resumeAfter = 0L;
     private boolean reading;
@@ -65,10 +64,9 @@ final class HintSession extends Delivery {
      * @param listener hears at the end whether all went well
      */
     HintSession(ShardContext shard, NodeId target, boolean inReach, Consumer<Boolean> listener) {
-        super(shard, LONGEST_NANOS);
+        super(shard, LONGEST_NANOS, listener);
         this.target = target;
         this.inReach = inReach;
-        this.listener = listener;
     }
 
     void start() {
@@ -251,12 +249,5 @@ final class HintSession extends Delivery {
     @Override
     protected void expired() {
         finish(hasMovedAny || !isFull());
-    }
-
-    private void finish(boolean well) {
-        if (!hasEnded()) {
-            end();
-            listener.accept(well);
-        }
     }
 }

@@ -1,11 +1,8 @@
 package coterie.replication.hint;
 
-import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.message.RepairReply;
 import coterie.replication.message.RepairRequest;
-import coterie.replication.shard.Calls;
+import coterie.replication.shard.Call;
 import coterie.replication.shard.Event;
-import coterie.replication.shard.Operation;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -128,7 +125,7 @@ public final class MissedHints {
             Since since = proven.get(missed);
             if (since != null && shard.isInReach(missed.peer())) {
                 outstanding++;
-                new Asking(missed, since).start();
+                ask(missed, since);
             }
         }
     }
@@ -142,58 +139,16 @@ public final class MissedHints {
         goOn();
     }
 
-    /** One question. A late answer is as good as one in time, but does not come to be heard. */
-    private final class Asking extends Operation implements Calls.Asker<RepairReply.Verified> {
-
-        private final Owed missed;
-        private final Since since;
-
-        Asking(Owed missed, Since since) {
-            super(MissedHints.this.shard, TIMEOUT_NANOS);
-            this.missed = missed;
-            this.since = since;
-        }
-
-        void start() {
-            armDeadline();
-            if (!ask(missed.peer(), this::question, this)) {
-                finish(false);
-            }
-        }
-
-        /**
-         * A duration, since the two have no clock in common. On its way it only grows too short.
-         */
-        private RepairRequest.VerifiedWithAll question(long id) {
-            long passed = shard().environment().nanos() - since.nanos();
-            long sureMillis = (long) (passed * SURE_SHARE) / NANOS_PER_MILLI;
-            return new RepairRequest.VerifiedWithAll(
-                    id,
-                    shard().epoch(),
-                    missed.partition(),
-                    (int) Math.min(Integer.MAX_VALUE, sureMillis));
-        }
-
-        @Override
-        public void answered(NodeId from, RepairReply.Verified verified) {
-            finish(verified.withAll());
-        }
-
-        @Override
-        public void failed(NodeId to, ReplicaState state) {
-            finish(false);
-        }
-
-        @Override
-        protected void expired() {
-            finish(false);
-        }
-
-        private void finish(boolean isVerified) {
-            if (!hasEnded()) {
-                end();
-                heard(missed, since, isVerified);
-            }
-        }
+    private void ask(Owed missed, Since since) {
+        // A duration, because the two have no common clock. In transit it only becomes too short.
+        long sureNanos = (long) ((shard.environment().nanos() - since.nanos()) * SURE_SHARE);
+        int millis = (int) Math.min(Integer.MAX_VALUE, sureNanos / NANOS_PER_MILLI);
+        new Call(shard, missed.peer(), TIMEOUT_NANOS)
+                .send(
+                        id ->
+                                new RepairRequest.VerifiedWithAll(
+                                        id, shard.epoch(), missed.partition(), millis),
+                        verified -> heard(missed, since, verified.withAll()),
+                        _ -> heard(missed, since, false));
     }
 }

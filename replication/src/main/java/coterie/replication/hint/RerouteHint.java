@@ -27,13 +27,12 @@ import java.util.function.Consumer;
  * then, with its age and all: to keep it anew for each of them would make it younger than what it
  * brings, and a tombstone could be forgotten under which it belongs ({@code CollectionProof}).
  */
-final class RerouteHint extends Delivery {
+final class RerouteHint extends Delivery<RerouteHint> {
 
     static final long TIMEOUT_NANOS = 10_000_000_000L;
 
     private final Key key;
     private final StoredRecord record;
-    private final Consumer<RerouteHint> listener;
     private final List<NodeId> now;
     private final boolean isLeaving;
     private final List<NodeId> before;
@@ -46,7 +45,7 @@ final class RerouteHint extends Delivery {
      * @param listener hears of the end, once
      */
     RerouteHint(ShardContext shard, HintScan.Entry hint, Consumer<RerouteHint> listener) {
-        super(shard, TIMEOUT_NANOS);
+        super(shard, TIMEOUT_NANOS, listener);
         this.key = hint.key();
         this.record = hint.hint().record();
         PartitionId partition = shard.rings().partitionOf(key);
@@ -54,7 +53,6 @@ final class RerouteHint extends Delivery {
         this.now = firstOf(holders.now(partition));
         this.isLeaving = holders.isHandingOver();
         this.before = holders.isBeginning() ? List.of() : firstOf(holders.besides(partition));
-        this.listener = listener;
     }
 
     private List<NodeId> firstOf(List<NodeId> holders) {
@@ -127,19 +125,12 @@ final class RerouteHint extends Delivery {
     @Override
     protected void goOn() {
         if (isBegun && isIdle()) {
-            finish();
+            finish(this);
         }
     }
 
     @Override
     protected void expired() {
-        finish();
-    }
-
-    private void finish() {
-        if (!hasEnded()) {
-            end();
-            listener.accept(this);
-        }
+        finish(this);
     }
 }

@@ -5,6 +5,7 @@ import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.register.Condition;
 import coterie.replication.register.Version;
+import coterie.replication.shard.Backoff;
 import coterie.storage.codec.MalformedException;
 import java.time.Duration;
 import java.util.Objects;
@@ -25,8 +26,7 @@ public final class Locks {
     /** So many requests may wait for locks at once. */
     public static final int MAX_WAITING = 1_000;
 
-    private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-    private static final long LONGEST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final Backoff PAUSES = new Backoff(50_000_000L, 1_000_000_000L);
     private static final long LEAST_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final LockPort port;
@@ -72,7 +72,7 @@ public final class Locks {
         private final Consumer<LockOutcome> listener;
         private final long startedNanos = port.nanos();
         private final long waitNanos;
-        private long nextPauseNanos = FIRST_PAUSE_NANOS;
+        private int pauses;
         private boolean isWaiting;
         private @Nullable Unsettled unsettled;
 
@@ -183,7 +183,7 @@ public final class Locks {
 
         /** Tries again where something hangs on it: a write's outcome, or a wait. */
         private void failed(Failure failure) {
-            long pause = pauseNanos();
+            long pause = PAUSES.nanos(pauses++, port.random());
             if ((unsettled == null && !isWaiting) || leftNanos() <= pause) {
                 end(new LockOutcome.Failed(unsettled == null ? failure : unsettled.failure()));
             } else {
@@ -201,8 +201,8 @@ public final class Locks {
                 isWaiting = true;
             }
             // Those that wait for the same lock see it run out at the same moment.
-            long untilFree = toRunOutNanos + port.random().nextLong(FIRST_PAUSE_NANOS);
-            long pause = Math.min(pauseNanos(), untilFree);
+            long untilFree = toRunOutNanos + port.random().nextLong(PAUSES.firstNanos());
+            long pause = Math.min(PAUSES.nanos(pauses++, port.random()), untilFree);
             port.after(Math.min(pause, leftToWaitNanos()), this::goOn);
         }
 
@@ -212,13 +212,6 @@ public final class Locks {
             } else {
                 look();
             }
-        }
-
-        /** Twice as long each time, and somewhere between half and the whole of that. */
-        private long pauseNanos() {
-            long most = nextPauseNanos;
-            nextPauseNanos = Math.min(2 * most, LONGEST_PAUSE_NANOS);
-            return most / 2 + port.random().nextLong(most / 2 + 1);
         }
 
         private void end(LockOutcome outcome) {

@@ -1,18 +1,24 @@
 package coterie.replication.repair;
 
 import coterie.replication.api.Failure.ReplicaState;
+import coterie.replication.message.RepairRequest;
 import coterie.replication.message.Reply;
 import coterie.replication.repair.DifferingLeaves.Run;
+import coterie.replication.shard.Call;
 import coterie.replication.shard.Event;
+import coterie.replication.shard.NoReply;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
+import coterie.ring.NodeId;
 import coterie.storage.Owed;
 import coterie.storage.StoredRecord;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +41,8 @@ import org.jspecify.annotations.Nullable;
  * the trees is not that of its records: both sides compute the leaf anew.
  */
 public final class Exchange {
+
+    private static final long REHASH_TIMEOUT_NANOS = 8_000_000_000L;
 
     /** Before a difference is believed. */
     static final long PAUSE_NANOS = 200_000_000L;
@@ -123,8 +131,11 @@ public final class Exchange {
         GARBAGE;
 
         /** Where the peer was lost, or its answer is none to the question. */
-        static Ending of(ReplicaState state) {
-            return state == ReplicaState.UNREACHABLE ? UNREACHABLE : GARBAGE;
+        static Ending of(NoReply failure) {
+            if (failure.rejection() != null) {
+                return of(failure.rejection().reason());
+            }
+            return failure.state() == ReplicaState.UNREACHABLE ? UNREACHABLE : GARBAGE;
         }
 
         /** Where the peer refused. */
@@ -321,7 +332,33 @@ public final class Exchange {
             end(Ending.VERIFIED);
             return;
         }
-        new PeerRehash(repair, common, run.first(), run.last(), this::rehashNext).start();
+        // Both sides recompute the leaves. Neither is awaited for longer than the timeout.
+        ShardContext shard = repair.shard();
+        Set<NodeId> pending = new TreeSet<>(List.of(shard.self(), common.peer()));
+        Consumer<NodeId> done =
+                node -> {
+                    if (pending.remove(node) && pending.isEmpty()) {
+                        rehashNext();
+                    }
+                };
+        new Call(shard, common.peer(), REHASH_TIMEOUT_NANOS)
+                .send(
+                        id ->
+                                new RepairRequest.RehashLeaves(
+                                        id,
+                                        shard.epoch(),
+                                        common.partition(),
+                                        run.first(),
+                                        run.last()),
+                        _ -> done.accept(common.peer()),
+                        _ -> done.accept(common.peer()));
+        shard.environment().after(REHASH_TIMEOUT_NANOS, () -> done.accept(shard.self()));
+        repair.rebuild()
+                .leaves(
+                        common.partition(),
+                        run.first(),
+                        run.last(),
+                        () -> done.accept(shard.self()));
     }
 
     private void end(Ending ending) {

@@ -1,14 +1,11 @@
 package coterie.replication.repair;
 
-import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.message.RepairReply;
 import coterie.replication.message.RepairRequest;
-import coterie.replication.shard.Calls;
 import coterie.replication.shard.Delivery;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
-import coterie.ring.NodeId;
 import coterie.storage.Scan;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -16,7 +13,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Fetches one page of a partition's records from another replica, and merges them in here. */
-public final class FetchedPage extends Delivery implements Calls.Asker<RepairReply.Records> {
+public final class FetchedPage extends Delivery<FetchedPage> {
 
     /** For an answer, which the budget of the other side may hold back, and for what it brings. */
     static final long TIMEOUT_NANOS = 20_000_000_000L;
@@ -27,7 +24,6 @@ public final class FetchedPage extends Delivery implements Calls.Asker<RepairRep
     private final CommonRecords records;
     private final int maxCopies;
     private final @Nullable Key after;
-    private final Consumer<FetchedPage> listener;
     private final Deque<RepairReply.Copy> waiting = new ArrayDeque<>();
     private @Nullable Key resumeAfter;
     private boolean isWhole;
@@ -47,11 +43,10 @@ public final class FetchedPage extends Delivery implements Calls.Asker<RepairRep
             int maxCopies,
             @Nullable Key after,
             Consumer<FetchedPage> listener) {
-        super(shard, TIMEOUT_NANOS);
+        super(shard, TIMEOUT_NANOS, listener);
         this.records = records;
         this.maxCopies = maxCopies;
         this.after = after;
-        this.listener = listener;
     }
 
     /** Whether the page came, and all of it is durable here. */
@@ -80,9 +75,7 @@ public final class FetchedPage extends Delivery implements Calls.Asker<RepairRep
 
     public void start() {
         armDeadline();
-        if (!ask(records.peer(), this::question, this)) {
-            finish(false);
-        }
+        call(records.peer(), this::question, this::answered, _ -> finish(this));
     }
 
     private RepairRequest.FetchRecords question(long id) {
@@ -90,11 +83,10 @@ public final class FetchedPage extends Delivery implements Calls.Asker<RepairRep
                 id, shard().epoch(), records.partition(), records.minCopies(), maxCopies, after);
     }
 
-    @Override
-    public void answered(NodeId from, RepairReply.Records page) {
+    private void answered(RepairReply.Records page) {
         if (!makesSense(page)) {
             shard().happened(Event.EXCHANGE_MET_GARBAGE);
-            finish(false);
+            finish(this);
         } else {
             resumeAfter = page.resumeAfter();
             waiting.addAll(page.records());
@@ -129,7 +121,8 @@ public final class FetchedPage extends Delivery implements Calls.Asker<RepairRep
             bring(shard().self(), copy.key(), copy.record(), isHeld -> merged(copy, isHeld));
         }
         if (isIdle() && waiting.isEmpty()) {
-            finish(true);
+            isWhole = true;
+            finish(this);
         }
     }
 
@@ -139,31 +132,18 @@ public final class FetchedPage extends Delivery implements Calls.Asker<RepairRep
             bytes += copy.record().siblings().sizeBytes();
             costBytes += RECORD_BYTES + copy.record().siblings().sizeBytes();
         } else {
-            finish(false);
+            finish(this);
         }
-    }
-
-    @Override
-    public void failed(NodeId to, ReplicaState state) {
-        finish(false);
     }
 
     /** By the next ring the records may be none of this node's. */
     @Override
     protected void ringChanged() {
-        finish(false);
+        finish(this);
     }
 
     @Override
     protected void expired() {
-        finish(false);
-    }
-
-    private void finish(boolean whole) {
-        if (!hasEnded()) {
-            end();
-            isWhole = whole;
-            listener.accept(this);
-        }
+        finish(this);
     }
 }

@@ -4,7 +4,6 @@ import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.message.Reply;
 import coterie.replication.message.Request;
 import coterie.replication.replica.Completeness;
-import coterie.replication.shard.Calls;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ReplicationOperation;
 import coterie.ring.Key;
@@ -21,7 +20,7 @@ import java.util.function.Consumer;
  *
  * <p>It ends well once both hold durably all that either held when it was asked.
  */
-final class KeyRepair extends ReplicationOperation {
+final class KeyRepair extends ReplicationOperation<KeyRepair.Ending> {
 
     /**
      * Much less than the longest time of a request, so that no version is carried about for longer
@@ -31,15 +30,13 @@ final class KeyRepair extends ReplicationOperation {
 
     private final Completeness completeness;
     private final NodeId peer;
-    private final Consumer<Ending> listener;
     private int outstanding;
     private long bytes;
 
     KeyRepair(RepairContext repair, Key key, NodeId peer, Consumer<Ending> listener) {
-        super(repair.shard(), key, TIMEOUT_NANOS);
+        super(repair.shard(), key, TIMEOUT_NANOS, listener);
         this.completeness = repair.completeness();
         this.peer = peer;
-        this.listener = listener;
     }
 
     /** How it ended. */
@@ -55,25 +52,11 @@ final class KeyRepair extends ReplicationOperation {
 
     void start() {
         armDeadline();
-        if (!ask(peer, this::question, new Reading())) {
-            finish(Ending.FAILED);
-        }
-    }
-
-    private Request.Read question(long id) {
-        return Request.Read.ofAll(id, shard().epoch(), key());
-    }
-
-    private final class Reading implements Calls.Asker<Reply.HeldReply> {
-        @Override
-        public void answered(NodeId from, Reply.HeldReply there) {
-            shard().engine().read(key(), here -> bringTogether(here, there));
-        }
-
-        @Override
-        public void failed(NodeId to, ReplicaState state) {
-            finish(Ending.FAILED);
-        }
+        call(
+                peer,
+                id -> Request.Read.ofAll(id, shard().epoch(), key()),
+                there -> shard().engine().read(key(), here -> bringTogether(here, there)),
+                _ -> finish(Ending.FAILED));
     }
 
     private void bringTogether(Held here, Reply.HeldReply there) {
@@ -140,12 +123,5 @@ final class KeyRepair extends ReplicationOperation {
     @Override
     protected void expired() {
         finish(Ending.FAILED);
-    }
-
-    private void finish(Ending ending) {
-        if (!hasEnded()) {
-            end();
-            listener.accept(ending);
-        }
     }
 }

@@ -1,16 +1,13 @@
 package coterie.replication.repair;
 
-import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.message.RepairReply;
 import coterie.replication.message.RepairRequest;
 import coterie.replication.message.Reply;
 import coterie.replication.replica.Completeness;
 import coterie.replication.shard.BackgroundBudget;
-import coterie.replication.shard.Calls;
 import coterie.replication.shard.Operation;
 import coterie.ring.HashRange;
 import coterie.ring.Key;
-import coterie.ring.NodeId;
 import coterie.storage.Expected;
 import coterie.storage.Held;
 import coterie.storage.Page;
@@ -29,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * Finds the keys in which two replicas differ under some neighbouring leaves: reads the versions of
  * both in the order of records, a page at a time, as two sorted lists are merged.
  */
-final class LeafComparison extends Operation implements Calls.Asker<RepairReply.Versions> {
+final class LeafComparison extends Operation<LeafComparison.Result> {
 
     /** After so many differing keys it stops, to go on after they have been looked at again. */
     static final int MAX_DIFFERING = 256;
@@ -47,7 +44,6 @@ final class LeafComparison extends Operation implements Calls.Asker<RepairReply.
     private final Stretch stretch;
     private final HashRange range;
     private final long startedNanos;
-    private final Consumer<Result> listener;
     private final Deque<Version> own = new ArrayDeque<>();
     private final Deque<Version> peers = new ArrayDeque<>();
     private final List<Key> differing = new ArrayList<>();
@@ -77,11 +73,10 @@ final class LeafComparison extends Operation implements Calls.Asker<RepairReply.
             CommonRecords common,
             Stretch stretch,
             Consumer<Result> listener) {
-        super(repair.shard(), TIMEOUT_NANOS);
+        super(repair.shard(), TIMEOUT_NANOS, listener);
         this.completeness = repair.completeness();
         this.common = common;
         this.stretch = stretch;
-        this.listener = listener;
         this.ownAfter = stretch.after();
         this.peersAfter = stretch.after();
         this.examined = stretch.after();
@@ -124,9 +119,14 @@ final class LeafComparison extends Operation implements Calls.Asker<RepairReply.
                         expired();
                     }
                 });
-        if (needsPeers && !ask(common.peer(), this::question, this)) {
-            finish(new Broken(Exchange.Ending.UNREACHABLE));
-        } else if (needsOwn) {
+        if (needsPeers) {
+            call(
+                    common.peer(),
+                    this::question,
+                    this::answered,
+                    failure -> finish(new Broken(Exchange.Ending.of(failure))));
+        }
+        if (needsOwn && !hasEnded()) {
             Scan scan =
                     new Scan(
                             common.partition(),
@@ -196,13 +196,7 @@ final class LeafComparison extends Operation implements Calls.Asker<RepairReply.
         };
     }
 
-    @Override
-    public void refused(NodeId from, Reply.Refused refused) {
-        finish(new Broken(Exchange.Ending.of(refused.reason())));
-    }
-
-    @Override
-    public void answered(NodeId from, RepairReply.Versions page) {
+    private void answered(RepairReply.Versions page) {
         if (!makesSense(page)) {
             finish(new Broken(Exchange.Ending.GARBAGE));
         } else {
@@ -234,11 +228,6 @@ final class LeafComparison extends Operation implements Calls.Asker<RepairReply.
 
     private static boolean precedes(Key one, Key other) {
         return Scan.ORDER.compare(one, other) < 0;
-    }
-
-    @Override
-    public void failed(NodeId to, ReplicaState state) {
-        finish(new Broken(Exchange.Ending.of(state)));
     }
 
     private void fetched() {
@@ -298,12 +287,5 @@ final class LeafComparison extends Operation implements Calls.Asker<RepairReply.
     @Override
     protected void expired() {
         finish(new Broken(Exchange.Ending.TIMED_OUT));
-    }
-
-    private void finish(Result result) {
-        if (!hasEnded()) {
-            end();
-            listener.accept(result);
-        }
     }
 }

@@ -3,6 +3,7 @@ package coterie.replication.repair;
 import coterie.replication.replica.Completeness;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.replication.shard.Event;
+import coterie.replication.shard.PageLoop;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.HashRange;
 import coterie.ring.Key;
@@ -39,9 +40,6 @@ public final class Scrub {
      */
     static final long FIRST_PAUSE_NANOS = 60_000_000_000L;
 
-    /** Where the engine had too much to do. */
-    private static final long RETRY_NANOS = 10_000_000_000L;
-
     private static final int STEP_RECORDS = 256;
     private static final long STEP_BYTES = 256L << 10;
     private static final long SECOND_NANOS = 1_000_000_000L;
@@ -49,9 +47,7 @@ public final class Scrub {
     private final ShardContext shard;
     private final Completeness completeness;
     private final List<PartitionId> partitions;
-    private int partition;
     private long passBegunNanos;
-    private @Nullable Key position;
     private volatile ScrubStatus status = new ScrubStatus(0, 0, 0);
 
     /**
@@ -75,27 +71,33 @@ public final class Scrub {
 
     private void beginPass() {
         passBegunNanos = shard.environment().nanos();
-        partition = 0;
-        step();
+        scrub(0);
     }
 
-    /** Reads on, and plans the next step by what it has read. */
-    private void step() {
-        if (partition == partitions.size()) {
+    /** Reads the partitions from this index on. */
+    private void scrub(int index) {
+        if (index == partitions.size()) {
             status = new ScrubStatus(status.passes() + 1, status.records(), status.damaged());
             long tookNanos = shard.environment().nanos() - passBegunNanos;
             shard.environment().after(Math.max(0, DAY_NANOS - tookNanos), this::beginPass);
-        } else {
-            Scan scan = new Scan(partitions.get(partition), position, STEP_RECORDS, STEP_BYTES);
-            shard.engine().scan(scan, this::scanned);
-        }
-    }
-
-    private void scanned(@Nullable Page<Scan.Entry, Key> page) {
-        if (page == null) {
-            shard.environment().after(RETRY_NANOS, this::step);
             return;
         }
+        PartitionId partition = partitions.get(index);
+        HashRange range = shard.rings().reads().partitioner().range(partition);
+        PageLoop<Scan.Entry> pages =
+                new PageLoop<>(
+                        shard,
+                        after -> new Scan(partition, after, STEP_RECORDS, STEP_BYTES),
+                        () -> true);
+        pages.run(
+                (page, next) ->
+                        next.accept(
+                                check(page, share(range, pages.position(), page.resumeAfter()))),
+                () -> scrub(index + 1));
+    }
+
+    /** Checks a page that is this share of its partition, and returns the pause after it. */
+    private long check(Page<Scan.Entry, Key> page, double share) {
         int damaged = 0;
         for (Scan.Entry entry : page.entries()) {
             if (!entry.held().verified()) {
@@ -109,14 +111,9 @@ public final class Scrub {
                         status.passes(),
                         status.records() + page.entries().size(),
                         status.damaged() + damaged);
-        HashRange range = shard.rings().reads().partitioner().range(partitions.get(partition));
-        double share = share(range, position, page.resumeAfter()) / partitions.size();
-        position = page.resumeAfter();
-        partition += position == null ? 1 : 0;
         long bytes = BackgroundBudget.costBytes(page);
-        long pace = paceNanos(bytes, shard.budget().isBusy() ? share : 0);
-        long wait = Math.max(pace, shard.budget().spend(bytes));
-        shard.environment().after(wait, this::step);
+        long pace = paceNanos(bytes, shard.budget().isBusy() ? share / partitions.size() : 0);
+        return Math.max(pace, shard.budget().spend(bytes));
     }
 
     /**

@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * it. If one does not hear that it is to drop them, they come back from there to the others, and
  * are collected another time.
  */
-final class TombstoneCollection extends Operation implements Calls.Asker<RepairReply.Collected> {
+final class TombstoneCollection extends Operation<Void>
+        implements Calls.Asker<RepairReply.Collected> {
 
     static final long TIMEOUT_NANOS = 10_000_000_000L;
 
@@ -35,7 +36,6 @@ final class TombstoneCollection extends Operation implements Calls.Asker<RepairR
 
     private final TombstoneCollector collector;
     private final List<NodeId> others;
-    private final Runnable then;
     private final PartitionId partition;
     private final @Nullable Key after;
     private List<Collect> tombstones;
@@ -62,13 +62,12 @@ final class TombstoneCollection extends Operation implements Calls.Asker<RepairR
             List<NodeId> others,
             Lot lot,
             Runnable then) {
-        super(shard, TIMEOUT_NANOS);
+        super(shard, TIMEOUT_NANOS, _ -> then.run());
         this.collector = collector;
         this.others = others;
         this.partition = lot.partition();
         this.after = lot.after();
         this.tombstones = lot.tombstones();
-        this.then = then;
     }
 
     void start() {
@@ -94,7 +93,7 @@ final class TombstoneCollection extends Operation implements Calls.Asker<RepairR
 
     @Override
     public void refused(NodeId from, Reply.Refused refused) {
-        finish();
+        finish(null);
     }
 
     @Override
@@ -136,7 +135,7 @@ final class TombstoneCollection extends Operation implements Calls.Asker<RepairR
                 agreed.set(0, left.size());
                 phase = Phase.DROP;
                 if (left.isEmpty()) {
-                    finish();
+                    finish(null);
                 } else {
                     tellAgain();
                     askAll();
@@ -150,10 +149,10 @@ final class TombstoneCollection extends Operation implements Calls.Asker<RepairR
     private void dropHere() {
         List<Collect> left = agreed.stream().mapToObj(tombstones::get).toList();
         if (left.isEmpty()) {
-            finish();
+            finish(null);
         } else {
             tombstones = left;
-            collector.drop(question(0), _ -> finish());
+            collector.drop(question(0), _ -> finish(null));
         }
     }
 
@@ -169,19 +168,12 @@ final class TombstoneCollection extends Operation implements Calls.Asker<RepairR
     @Override
     public void failed(NodeId to, ReplicaState state) {
         if (phase == Phase.AGREE) {
-            finish();
+            finish(null);
         }
     }
 
     @Override
     protected void expired() {
-        finish();
-    }
-
-    private void finish() {
-        if (!hasEnded()) {
-            end();
-            then.run();
-        }
+        finish(null);
     }
 }

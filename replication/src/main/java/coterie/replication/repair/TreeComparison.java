@@ -1,12 +1,9 @@
 package coterie.replication.repair;
 
-import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.message.RepairReply;
 import coterie.replication.message.RepairRequest;
 import coterie.replication.message.Reply;
-import coterie.replication.shard.Calls;
 import coterie.replication.shard.Operation;
-import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeShape;
@@ -23,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * Finds the leaves in which the trees of two replicas differ: their roots first, then level by
  * level what lies under nodes that differ. What it costs grows with the differences alone.
  */
-final class TreeComparison extends Operation {
+final class TreeComparison extends Operation<TreeComparison.Result> {
 
     /** The most questions to the peer that wait for an answer. */
     static final int MAX_IN_FLIGHT = 16;
@@ -32,7 +29,6 @@ final class TreeComparison extends Operation {
 
     private final CommonRecords common;
     private final BooleanSupplier mayDescend;
-    private final Consumer<Result> listener;
     private final TreeShape shape;
     private final Deque<Node> unasked = new ArrayDeque<>();
     private final DifferingLeaves leaves = new DifferingLeaves();
@@ -49,10 +45,9 @@ final class TreeComparison extends Operation {
             CommonRecords common,
             BooleanSupplier mayDescend,
             Consumer<Result> listener) {
-        super(repair.shard(), TIMEOUT_NANOS);
+        super(repair.shard(), TIMEOUT_NANOS, listener);
         this.common = common;
         this.mayDescend = mayDescend;
-        this.listener = listener;
         this.shape = repair.treeShape();
         this.askedAtNanos = shard().environment().nanos();
     }
@@ -100,7 +95,7 @@ final class TreeComparison extends Operation {
     }
 
     /** A node that is looked at on both sides. */
-    private final class Node implements Calls.Asker<RepairReply.TreeDigests> {
+    private final class Node {
         private final int level;
         private final int index;
         private List<VersionDigest> children = List.of();
@@ -131,8 +126,12 @@ final class TreeComparison extends Operation {
             }
             if (!view.trusted()) {
                 finish(Untrusted.UNTRUSTED);
-            } else if (!TreeComparison.this.ask(common.peer(), this::question, this)) {
-                finish(new Broken(Exchange.Ending.UNREACHABLE));
+            } else {
+                call(
+                        common.peer(),
+                        this::question,
+                        this::answered,
+                        failure -> finish(new Broken(Exchange.Ending.of(failure))));
             }
         }
 
@@ -141,13 +140,7 @@ final class TreeComparison extends Operation {
                     id, shard().epoch(), common.partition(), common.minCopies(), level, index);
         }
 
-        @Override
-        public void refused(NodeId from, Reply.Refused refused) {
-            finish(new Broken(Exchange.Ending.of(refused.reason())));
-        }
-
-        @Override
-        public void answered(NodeId from, RepairReply.TreeDigests digests) {
+        private void answered(RepairReply.TreeDigests digests) {
             if (!digests.trusted()) {
                 finish(new Broken(Exchange.Ending.NOT_COMPARABLE));
             } else if (!addsUp(digests)) {
@@ -187,22 +180,10 @@ final class TreeComparison extends Operation {
                 }
             }
         }
-
-        @Override
-        public void failed(NodeId to, ReplicaState state) {
-            finish(new Broken(Exchange.Ending.of(state)));
-        }
     }
 
     @Override
     protected void expired() {
         finish(new Broken(Exchange.Ending.TIMED_OUT));
-    }
-
-    private void finish(Result result) {
-        if (!hasEnded()) {
-            end();
-            listener.accept(result);
-        }
     }
 }

@@ -1,9 +1,7 @@
 package coterie.replication.replica;
 
-import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.message.Reply;
 import coterie.replication.message.Request;
-import coterie.replication.shard.Calls;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.Operation;
 import coterie.replication.shard.ShardContext;
@@ -38,7 +36,7 @@ import java.util.TreeMap;
  * place. So no message can declare a record sound that has been damaged again since: a late or
  * doubled one would.
  */
-final class Verification extends Operation implements Calls.Asker<Reply.HeldReply> {
+final class Verification extends Operation<Boolean> {
 
     /** The most verifications of one shard under way; a read beyond leaves it to the next one. */
     static final int MAX_IN_FLIGHT = 64;
@@ -53,7 +51,6 @@ final class Verification extends Operation implements Calls.Asker<Reply.HeldRepl
 
     private final Key key;
     private final List<NodeId> others;
-    private final Runnable then;
     private Siblings merged = Siblings.NONE;
     private int copies = 1;
     private Map<NodeId, Answer> round = new TreeMap<>();
@@ -67,10 +64,18 @@ final class Verification extends Operation implements Calls.Asker<Reply.HeldRepl
      * @param then is run when the key may be verified again
      */
     Verification(ShardContext shard, Key key, List<NodeId> others, Runnable then) {
-        super(shard, TIMEOUT_NANOS);
+        super(
+                shard,
+                TIMEOUT_NANOS,
+                isVerified -> {
+                    if (isVerified) {
+                        then.run();
+                    } else {
+                        shard.environment().after(PAUSE_NANOS, then);
+                    }
+                });
         this.key = key;
         this.others = others;
-        this.then = then;
     }
 
     void start() {
@@ -80,26 +85,26 @@ final class Verification extends Operation implements Calls.Asker<Reply.HeldRepl
 
     private void askOthers() {
         for (NodeId node : others) {
-            if (!ask(node, id -> Request.Read.ofAll(id, shard().epoch(), key), this)) {
-                giveUp();
-                return;
-            }
+            call(
+                    node,
+                    id -> Request.Read.ofAll(id, shard().epoch(), key),
+                    held -> answered(node, held),
+                    _ -> finish(false));
         }
         proceed();
     }
 
-    @Override
-    public void answered(NodeId from, Reply.HeldReply held) {
+    private void answered(NodeId from, Reply.HeldReply held) {
         try {
             merged = merged.merge(held.record().siblings());
         } catch (DivergedException _) {
             shard().happened(Event.REPLICAS_DIVERGED);
-            giveUp();
+            finish(false);
             return;
         }
         // It keeps the merge, and every reply of two rounds.
         if (!tryToHold(merged.sizeBytes() * (1 + 2L * others.size()))) {
-            giveUp();
+            finish(false);
             return;
         }
         copies = Math.max(copies, held.record().copies());
@@ -108,7 +113,7 @@ final class Verification extends Operation implements Calls.Asker<Reply.HeldRepl
     }
 
     private void proceed() {
-        if (round.size() < others.size()) {
+        if (round.size() < others.size() || hasEnded()) {
             return;
         }
         if (round.equals(lastRound) || round.values().stream().allMatch(Answer::verified)) {
@@ -122,8 +127,7 @@ final class Verification extends Operation implements Calls.Asker<Reply.HeldRepl
 
     private void verified() {
         shard().happened(Event.KEY_VERIFIED);
-        end();
-        then.run();
+        finish(true);
     }
 
     private void update(boolean complete, Runnable next) {
@@ -143,26 +147,14 @@ final class Verification extends Operation implements Calls.Asker<Reply.HeldRepl
                                 if (outcome instanceof UpdateOutcome.Durable && !hasEnded()) {
                                     next.run();
                                 } else {
-                                    giveUp();
+                                    finish(false);
                                 }
                             }
                         });
     }
 
     @Override
-    public void failed(NodeId to, ReplicaState state) {
-        giveUp();
-    }
-
-    @Override
     protected void expired() {
-        giveUp();
-    }
-
-    private void giveUp() {
-        if (!hasEnded()) {
-            end();
-            shard().environment().after(PAUSE_NANOS, then);
-        }
+        finish(false);
     }
 }

@@ -3,6 +3,7 @@ package coterie.replication.request;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Count;
 import coterie.replication.api.Failure;
+import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
@@ -17,6 +18,7 @@ import coterie.replication.message.Reply;
 import coterie.replication.message.Request;
 import coterie.replication.replica.ForgottenEntries;
 import coterie.replication.replica.Replica;
+import coterie.replication.shard.Call;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ForwardedRequests;
 import coterie.replication.shard.Latencies;
@@ -358,7 +360,23 @@ public final class Coordinator {
         if (shard.inFlight().admit(listener)) {
             Consumer<ReadOutcome> asker =
                     timed(shard.rings().bucket(key.bucket()), shard.inFlight().counted(listener));
-            new HeldOperation(shard, key, member, timeoutNanos, asker).start();
+            Quorum one = new Quorum(1, 1, Quorum.Kind.STRICT);
+            Round round = new Round(List.of(new ReplicaSet(one, List.of(member), List.of())));
+            Target target = Target.primary(member);
+            new Call(shard, member, timeoutNanos)
+                    .send(
+                            id -> new Request.Read(id, shard.epoch(), key, 1, 1, true),
+                            held ->
+                                    asker.accept(
+                                            new ReadOutcome.Read(
+                                                    held.record().siblings(),
+                                                    round.with(target, ReplicaState.OK)
+                                                            .evidence(
+                                                                    shard.self(), shard.epoch()))),
+                            failure ->
+                                    asker.accept(
+                                            round.with(target, failure.state())
+                                                    .notMet(Failure.Outcome.NOTHING_DONE)));
         }
     }
 

@@ -12,7 +12,6 @@ import coterie.replication.shard.Event;
 import coterie.replication.shard.Latencies;
 import coterie.replication.shard.Operation;
 import coterie.ring.NodeId;
-import coterie.ring.PartitionId;
 import coterie.ring.PreferenceList;
 import coterie.ring.Target;
 import java.util.ArrayDeque;
@@ -32,13 +31,13 @@ import java.util.function.Consumer;
  * where the first replica has not just been heard, all are asked who is there, and the first to
  * answer gets the write.
  */
-final class ForwardOperation extends Operation implements Calls.Asker<Reply.Forwarded> {
+final class ForwardOperation extends Operation<WriteOutcome>
+        implements Calls.Asker<Reply.Forwarded> {
 
     private final Coordinator coordinator;
     private final PutRequest request;
     private final QuorumTerms terms;
     private final Deque<NodeId> candidates;
-    private final Consumer<WriteOutcome> listener;
     private Round round;
     private boolean isProbing;
     private boolean isRingToCome;
@@ -56,13 +55,12 @@ final class ForwardOperation extends Operation implements Calls.Asker<Reply.Forw
             PreferenceList list,
             List<NodeId> candidates,
             Consumer<WriteOutcome> listener) {
-        super(coordinator.shard(), request.timeoutNanos(), request.trace());
+        super(coordinator.shard(), request.timeoutNanos(), request.trace(), listener);
         this.coordinator = coordinator;
         this.request = request;
         this.terms = terms;
         this.round = Round.of(List.of(list), terms);
         this.candidates = new ArrayDeque<>(candidates);
-        this.listener = listener;
     }
 
     void start() {
@@ -79,7 +77,7 @@ final class ForwardOperation extends Operation implements Calls.Asker<Reply.Forw
         } else if (shard().latencies().wasJustHeard(next, shard().environment().nanos())) {
             handTo(next);
         } else {
-            probe();
+            probeAll();
         }
     }
 
@@ -97,13 +95,10 @@ final class ForwardOperation extends Operation implements Calls.Asker<Reply.Forw
         }
     }
 
-    private void probe() {
+    private void probeAll() {
         isProbing = true;
-        PartitionId partition = shard().rings().partitionOf(request.key());
         for (NodeId node : List.copyOf(candidates)) {
-            if (!ask(node, id -> new Request.Probe(id, shard().epoch(), partition), new Probed())) {
-                absent(node);
-            }
+            probe(node, request.key(), isUp -> probed(node, isUp));
         }
         if (isProbing) {
             shard().happened(Event.FORWARD_PROBED);
@@ -111,33 +106,14 @@ final class ForwardOperation extends Operation implements Calls.Asker<Reply.Forw
         }
     }
 
-    /** Hears who is there. A refusal says so, too. */
-    private final class Probed implements Calls.Asker<Reply.Present> {
-        @Override
-        public void answered(NodeId from, Reply.Present present) {
-            isThere(from);
+    private void probed(NodeId node, boolean isUp) {
+        if (!isProbing || !candidates.contains(node)) {
+            return;
         }
-
-        @Override
-        public void refused(NodeId from, Reply.Refused refused) {
-            isThere(from);
+        if (isUp) {
+            handTo(node);
+            return;
         }
-
-        private void isThere(NodeId from) {
-            if (isProbing && candidates.contains(from)) {
-                handTo(from);
-            }
-        }
-
-        @Override
-        public void failed(NodeId to, ReplicaState state) {
-            if (isProbing) {
-                absent(to);
-            }
-        }
-    }
-
-    private void absent(NodeId node) {
         candidates.remove(node);
         round = round.with(Target.primary(node), ReplicaState.UNREACHABLE);
         if (candidates.isEmpty()) {
@@ -159,7 +135,7 @@ final class ForwardOperation extends Operation implements Calls.Asker<Reply.Forw
         boolean mayStandIn = !hasEnded() && coordinator.mayStandIn(request.key(), terms);
         if (mayStandIn) {
             end();
-            coordinator.standIn(request.within(remainingNanos()), terms, listener);
+            coordinator.standIn(request.within(remainingNanos()), terms, listener());
         }
         return mayStandIn;
     }
@@ -212,7 +188,7 @@ final class ForwardOperation extends Operation implements Calls.Asker<Reply.Forw
 
     private void startAnew() {
         end();
-        coordinator.put(request.within(remainingNanos()), terms, listener);
+        coordinator.put(request.within(remainingNanos()), terms, listener());
     }
 
     /** Surely nothing was done there: another one may coordinate it. */
@@ -235,12 +211,5 @@ final class ForwardOperation extends Operation implements Calls.Asker<Reply.Forw
         shard().happened(Event.REQUEST_TIMED_OUT);
         round = round.late();
         finish(round.notMet(outcome));
-    }
-
-    private void finish(WriteOutcome result) {
-        if (!hasEnded()) {
-            end();
-            listener.accept(result);
-        }
     }
 }

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <R> what a replica answers
  */
-public final class ListOperation<R extends Reply> extends Operation {
+public final class ListOperation<R extends Reply> extends Operation<ListOutcome> {
 
     /** The least keys that are asked of a partition at once. */
     private static final int LEAST_PAGE = 8;
@@ -52,7 +52,6 @@ public final class ListOperation<R extends Reply> extends Operation {
     private final ListRequest request;
     private final KeySpace<R> keySpace;
     private final int pageLimit;
-    private final Consumer<ListOutcome> listener;
     private final List<byte[]> listed = new ArrayList<>();
     private final PriorityQueue<Stream> heads =
             new PriorityQueue<>(Comparator.comparing(stream -> stream.page.getFirst(), ORDER));
@@ -69,11 +68,10 @@ public final class ListOperation<R extends Reply> extends Operation {
             ListRequest request,
             KeySpace<R> keySpace,
             Consumer<ListOutcome> listener) {
-        super(shard, request.timeoutNanos());
+        super(shard, request.timeoutNanos(), listener);
         this.request = request;
         this.keySpace = keySpace;
         this.passed = request.after();
-        this.listener = listener;
         int share = 2 * request.limit() / shard.rings().reads().partitioner().partitions();
         this.pageLimit = Math.min(request.limit() + 1, LEAST_PAGE + share);
     }
@@ -318,12 +316,5 @@ public final class ListOperation<R extends Reply> extends Operation {
             }
         }
         finish(notMet(late.replicas));
-    }
-
-    private void finish(ListOutcome outcome) {
-        if (!hasEnded()) {
-            end();
-            listener.accept(outcome);
-        }
     }
 }

@@ -37,12 +37,11 @@ import org.jspecify.annotations.Nullable;
  * 1995). A strict read of any R writes back too if a joining node has answered it. Otherwise
  * whoever was behind is repaired after the answer.
  */
-final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldReply> {
+final class ReadOperation extends Operation<ReadOutcome> implements Calls.Asker<Reply.HeldReply> {
 
     private final Replica replica;
     private final GetRequest request;
     private final QuorumTerms terms;
-    private final Consumer<ReadOutcome> listener;
     private final List<NodeId> order;
     private final Replies replies = new Replies();
     private final List<NodeId> emptyFallbacks = new ArrayList<>(0);
@@ -68,11 +67,10 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
             GetRequest request,
             QuorumTerms terms,
             Consumer<ReadOutcome> listener) {
-        super(shard, request.timeoutNanos(), request.trace());
+        super(shard, request.timeoutNanos(), request.trace(), listener);
         this.replica = replica;
         this.request = request;
         this.terms = terms;
-        this.listener = listener;
         PreferenceList list = shard.rings().replicas(request.key(), terms.n());
         this.round = Round.of(List.of(list), terms);
         this.order = shard.inOrderOfAsking(round.primaries());
@@ -97,7 +95,7 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
             shard().happened(Event.REPLANNED);
             end();
             GetRequest rest = request.within(remainingNanos());
-            new ReadOperation(shard(), replica, rest, terms, listener).start();
+            new ReadOperation(shard(), replica, rest, terms, listener()).start();
         }
     }
 
@@ -408,7 +406,7 @@ final class ReadOperation extends Operation implements Calls.Asker<Reply.HeldRep
 
     private void answer(ReadOutcome outcome) {
         stage = Stage.ANSWERED;
-        listener.accept(outcome);
+        listener().accept(outcome);
         finish();
     }
 

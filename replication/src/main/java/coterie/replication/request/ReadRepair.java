@@ -11,7 +11,7 @@ import coterie.storage.SharedRecord;
 import java.util.List;
 
 /** Brings what a read found to the replicas that were behind, after the client has its answer. */
-final class ReadRepair extends ReplicationOperation {
+final class ReadRepair extends ReplicationOperation<Long> {
 
     static final long TIMEOUT_NANOS = 5_000_000_000L;
 
@@ -19,7 +19,7 @@ final class ReadRepair extends ReplicationOperation {
     private long bytes;
 
     ReadRepair(ShardContext shard, Key key) {
-        super(shard, key, TIMEOUT_NANOS);
+        super(shard, key, TIMEOUT_NANOS, shard.underWay().repairs()::remove);
     }
 
     void start(List<NodeId> behind, SharedRecord record) {
@@ -41,22 +41,17 @@ final class ReadRepair extends ReplicationOperation {
     /** Whoever is behind then will be found by the next read. */
     @Override
     protected void ringChanged() {
-        finish();
+        finish(bytes);
     }
 
     private void settle() {
         if (--outstanding == 0) {
-            finish();
+            finish(bytes);
         }
     }
 
     @Override
     protected void expired() {
-        finish();
-    }
-
-    private void finish() {
-        end();
-        shard().underWay().repairs().remove(bytes);
+        finish(bytes);
     }
 }

@@ -1,9 +1,7 @@
 package coterie.replication.request;
 
-import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.message.Reply;
 import coterie.replication.message.Request;
-import coterie.replication.shard.Calls;
 import coterie.replication.shard.Operation;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
@@ -27,12 +25,11 @@ import org.jspecify.annotations.Nullable;
  * primaries are asked when all others have answered: hints and records move towards them, and are
  * removed only once they are durable there, so nothing is missed on its way.
  */
-final class Survey extends Operation implements Calls.Asker<Reply.HeldReply> {
+final class Survey extends Operation<@Nullable CausalContext> {
 
     private final Key key;
     private final Deque<List<NodeId>> rounds = new ArrayDeque<>(2);
     private final Set<NodeId> awaited = new TreeSet<>();
-    private final Consumer<@Nullable CausalContext> listener;
     private CausalContext known = CausalContext.EMPTY;
 
     /**
@@ -45,9 +42,14 @@ final class Survey extends Operation implements Calls.Asker<Reply.HeldReply> {
             int n,
             long timeoutNanos,
             Consumer<@Nullable CausalContext> listener) {
-        super(shard, timeoutNanos);
+        super(
+                shard,
+                timeoutNanos,
+                known -> {
+                    shard.underWay().surveys().remove(0);
+                    listener.accept(known);
+                });
         this.key = key;
-        this.listener = listener;
         List<NodeId> primaries =
                 shard.rings().writeLists(key, n).stream()
                         .map(PreferenceList::primaries)
@@ -77,9 +79,7 @@ final class Survey extends Operation implements Calls.Asker<Reply.HeldReply> {
             List<NodeId> round = rounds.remove();
             awaited.addAll(round);
             for (NodeId node : round) {
-                if (!ask(node, this::question, this)) {
-                    finish(null);
-                }
+                call(node, this::question, held -> answered(node, held), _ -> finish(null));
             }
         }
         if (awaited.isEmpty()) {
@@ -92,8 +92,7 @@ final class Survey extends Operation implements Calls.Asker<Reply.HeldReply> {
         return new Request.Read(id, shard().epoch(), key, all, all, true);
     }
 
-    @Override
-    public void answered(NodeId from, Reply.HeldReply held) {
+    private void answered(NodeId from, Reply.HeldReply held) {
         if (held.verified()) {
             known = known.join(held.record().siblings().context());
             awaited.remove(from);
@@ -101,11 +100,6 @@ final class Survey extends Operation implements Calls.Asker<Reply.HeldReply> {
         } else {
             finish(null);
         }
-    }
-
-    @Override
-    public void failed(NodeId to, ReplicaState state) {
-        finish(null);
     }
 
     /** What moves now may move past the question. */
@@ -117,13 +111,5 @@ final class Survey extends Operation implements Calls.Asker<Reply.HeldReply> {
     @Override
     protected void expired() {
         finish(null);
-    }
-
-    private void finish(@Nullable CausalContext result) {
-        if (!hasEnded()) {
-            end();
-            shard().underWay().surveys().remove(0);
-            listener.accept(result);
-        }
     }
 }

@@ -20,12 +20,11 @@ import org.jspecify.annotations.Nullable;
  * behind, and where one of them fails, to one that has not been asked. While the ring changes it
  * takes R by each ring, so that a read by either finds it.
  */
-final class WriteBack extends ReplicationOperation {
+final class WriteBack extends ReplicationOperation<Failure.@Nullable QuorumNotMet> {
 
     private final Siblings merged;
     private final Replies replies;
     private final int copies;
-    private final Consumer<Failure.@Nullable QuorumNotMet> listener;
     private Round round;
 
     /**
@@ -41,10 +40,9 @@ final class WriteBack extends ReplicationOperation {
             QuorumTerms terms,
             long timeoutNanos,
             Consumer<Failure.@Nullable QuorumNotMet> listener) {
-        super(shard, read.key(), timeoutNanos, read.trace());
+        super(shard, read.key(), timeoutNanos, read.trace(), listener);
         this.merged = replies.merged();
         this.replies = replies;
-        this.listener = listener;
         List<PreferenceList> lists = shard.rings().writeLists(key(), terms.copies());
 
         this.round = Round.of(lists, terms);
@@ -77,7 +75,7 @@ final class WriteBack extends ReplicationOperation {
         }
         Progress progress = round.progress();
         if (progress != Progress.PENDING) {
-            finish(progress);
+            conclude(progress);
         }
     }
 
@@ -99,14 +97,10 @@ final class WriteBack extends ReplicationOperation {
     @Override
     protected void expired() {
         round = round.late();
-        finish(round.progress());
+        conclude(round.progress());
     }
 
-    private void finish(Progress progress) {
-        if (!hasEnded()) {
-            end();
-            listener.accept(
-                    progress == Progress.MET ? null : round.notMet(Failure.Outcome.NOTHING_DONE));
-        }
+    private void conclude(Progress progress) {
+        finish(progress == Progress.MET ? null : round.notMet(Failure.Outcome.NOTHING_DONE));
     }
 }

@@ -37,14 +37,13 @@ import org.jspecify.annotations.Nullable;
  * stays silent, and keeps the object as a hint. The client hears once W places are filled. Whatever
  * primary has then neither the object nor a stand-in gets a hint here.
  */
-final class WriteOperation extends ReplicationOperation implements UpdateListener {
+final class WriteOperation extends ReplicationOperation<WriteOutcome> implements UpdateListener {
 
     private final Coordinator coordinator;
     private final PutRequest request;
     private final Target self;
     private final QuorumTerms terms;
     private final boolean mayForward;
-    private final Consumer<WriteOutcome> listener;
     private final List<NodeId> hinted = new ArrayList<>(0);
     private Round round;
     private CausalContext answer = CausalContext.EMPTY;
@@ -66,13 +65,17 @@ final class WriteOperation extends ReplicationOperation implements UpdateListene
             QuorumTerms terms,
             boolean mayForward,
             Consumer<WriteOutcome> listener) {
-        super(coordinator.shard(), request.key(), request.timeoutNanos(), request.trace());
+        super(
+                coordinator.shard(),
+                request.key(),
+                request.timeoutNanos(),
+                request.trace(),
+                listener);
         this.coordinator = coordinator;
         this.request = request;
         this.self = self;
         this.terms = terms;
         this.mayForward = mayForward;
-        this.listener = listener;
         this.round = WritePlan.of(shard(), key(), terms, self);
     }
 
@@ -281,7 +284,7 @@ final class WriteOperation extends ReplicationOperation implements UpdateListene
     private void closed() {
         if (mayForward) {
             end();
-            coordinator.forward(request.within(remainingNanos()), terms, listener);
+            coordinator.forward(request.within(remainingNanos()), terms, listener());
         } else {
             refuse(new Failure.NotReady("the storage of " + shard().self() + " is closed"));
         }
@@ -289,7 +292,7 @@ final class WriteOperation extends ReplicationOperation implements UpdateListene
 
     private void refuse(WriteOutcome outcome) {
         end();
-        listener.accept(outcome);
+        listener().accept(outcome);
     }
 
     @Override
@@ -340,14 +343,14 @@ final class WriteOperation extends ReplicationOperation implements UpdateListene
             shard().happened(Event.REQUEST_TIMED_OUT);
             answered = true;
             round = round.late();
-            listener.accept(round.notMet(Failure.Outcome.UNKNOWN));
+            listener().accept(round.notMet(Failure.Outcome.UNKNOWN));
         }
         finish();
     }
 
     private void answer(WriteOutcome outcome) {
         answered = true;
-        listener.accept(outcome);
+        listener().accept(outcome);
         if (!hasEnded() && (round.isComplete() || !shard().underWay().mayLinger(this))) {
             finish();
         }

@@ -3,6 +3,7 @@ package coterie.replication.rollback;
 import coterie.replication.message.Position;
 import coterie.replication.message.Remember;
 import coterie.replication.message.Remembered;
+import coterie.replication.shard.Backoff;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.StateStore;
 import coterie.replication.shard.Witnesses;
@@ -42,10 +43,7 @@ public final class RollbackGuard implements Witnesses {
     static final long ABSENT_PATIENCE_NANOS = 1_000_000_000L;
 
     /** The first pause before a silent member is asked again. */
-    static final long RETRY_NANOS = 500_000_000L;
-
-    /** The longest such pause: the member may run a version that never responds. */
-    static final long LONGEST_RETRY_NANOS = 60_000_000_000L;
+    static final Backoff RETRIES = new Backoff(500_000_000L, 60_000_000_000L);
 
     /** How often a mark is made while the node writes. It also covers background writes. */
     static final long MARK_NANOS = 10_000_000_000L;
@@ -110,7 +108,7 @@ public final class RollbackGuard implements Witnesses {
     /** Begins to ask, and records this life in the directory before any member learns of it. */
     public void start() {
         save();
-        askAgain(RETRY_NANOS);
+        askAgain(0);
         settle();
         environment.after(ABSENT_PATIENCE_NANOS, this::settle);
         environment.after(PATIENCE_NANOS, this::settle);
@@ -186,13 +184,12 @@ public final class RollbackGuard implements Witnesses {
         settle();
     }
 
-    private void askAgain(long pauseNanos) {
+    private void askAgain(int attempts) {
         List<NodeId> silent = new ArrayList<>(port.others());
         silent.removeAll(informed);
         silent.removeAll(gone);
         silent.forEach(this::ask);
-        environment.after(
-                pauseNanos, () -> askAgain(Math.min(LONGEST_RETRY_NANOS, 2 * pauseNanos)));
+        environment.after(RETRIES.ceilingNanos(attempts), () -> askAgain(attempts + 1));
     }
 
     /** Asks what it remembers; then, once that has been acted on, to remember this life. */

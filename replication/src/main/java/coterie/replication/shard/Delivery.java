@@ -1,6 +1,5 @@
 package coterie.replication.shard;
 
-import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.message.Reply;
 import coterie.replication.message.Request;
 import coterie.ring.Key;
@@ -19,7 +18,7 @@ import java.util.function.Consumer;
  * <p>Many are under way at a time. Whoever takes one says how long to wait before the next, so that
  * the receiver sets the pace.
  */
-public abstract class Delivery extends Operation {
+public abstract class Delivery<T> extends Operation<T> {
 
     /** The most records under way. */
     public static final int WINDOW = 32;
@@ -31,8 +30,8 @@ public abstract class Delivery extends Operation {
     private boolean isPausing;
     private int changedHere;
 
-    protected Delivery(ShardContext shard, long timeoutNanos) {
-        super(shard, timeoutNanos);
+    protected Delivery(ShardContext shard, long timeoutNanos, Consumer<T> listener) {
+        super(shard, timeoutNanos, listener);
     }
 
     /**
@@ -89,13 +88,18 @@ public abstract class Delivery extends Operation {
         Consumer<Boolean> told = begin(record.siblings().sizeBytes(), ended);
         if (to.equals(shard().self())) {
             merge(key, record, told);
-        } else if (!ask(to, id -> deliver(id, key, record), new Receiver(told))) {
-            told.accept(false);
+        } else {
+            Consumer<Reply.Delivered> delivered =
+                    reply -> {
+                        pause(reply.pauseMillis() * 1_000_000L);
+                        told.accept(true);
+                    };
+            call(
+                    to,
+                    id -> new Request.Deliver(id, shard().epoch(), key, record, remainingMillis()),
+                    delivered,
+                    _ -> told.accept(false));
         }
-    }
-
-    private Request.Deliver deliver(long id, Key key, SharedRecord record) {
-        return new Request.Deliver(id, shard().epoch(), key, record, remainingMillis());
     }
 
     private void merge(Key key, SharedRecord record, Consumer<Boolean> told) {
@@ -121,26 +125,6 @@ public abstract class Delivery extends Operation {
                                 }
                             }
                         });
-    }
-
-    private final class Receiver implements Calls.Asker<Reply.Delivered> {
-
-        private final Consumer<Boolean> told;
-
-        Receiver(Consumer<Boolean> told) {
-            this.told = told;
-        }
-
-        @Override
-        public void answered(NodeId from, Reply.Delivered delivered) {
-            pause(delivered.pauseMillis() * 1_000_000L);
-            told.accept(true);
-        }
-
-        @Override
-        public void failed(NodeId to, ReplicaState state) {
-            told.accept(false);
-        }
     }
 
     /** Brings nothing more for so long. */

@@ -4,9 +4,11 @@ import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.Trace;
 import coterie.replication.message.Reply;
 import coterie.replication.message.Request;
+import coterie.ring.Key;
 import coterie.ring.NodeId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -16,8 +18,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It owns its questions and its timers: once it has ended, nothing of it is left, and whatever
  * still comes is ignored.
+ *
+ * @param <T> its result
  */
-public abstract class Operation {
+public abstract class Operation<T> {
 
     /** How long whoever has too much to do is left alone before it is asked again. */
     protected static final long OVERLOAD_PAUSE_NANOS = 50_000_000L;
@@ -28,20 +32,23 @@ public abstract class Operation {
     private final ShardContext shard;
     private final long deadline;
     private final Tracer tracer;
+    private final Consumer<T> listener;
     private final List<Long> questions = new ArrayList<>(2);
     private final List<Environment.Timer> timers = new ArrayList<>(2);
     private long heldBytes;
     private int forgotten;
     private boolean ended;
     private boolean isUnderWay;
-    @Nullable Operation previous;
-    @Nullable Operation next;
+    @Nullable Operation<?> previous;
+    @Nullable Operation<?> next;
 
-    protected Operation(ShardContext shard, long timeoutNanos) {
-        this(shard, timeoutNanos, null);
+    protected Operation(ShardContext shard, long timeoutNanos, Consumer<T> listener) {
+        this(shard, timeoutNanos, null, listener);
     }
 
-    protected Operation(ShardContext shard, long timeoutNanos, @Nullable Trace trace) {
+    protected Operation(
+            ShardContext shard, long timeoutNanos, @Nullable Trace trace, Consumer<T> listener) {
+        this.listener = listener;
         this.shard = shard;
         this.tracer = Tracer.of(shard, trace);
         this.deadline = shard.environment().nanos() + timeoutNanos;
@@ -62,6 +69,11 @@ public abstract class Operation {
 
     public final Tracer tracer() {
         return tracer;
+    }
+
+    /** For an operation that continues after its response, or hands its request to another. */
+    protected final Consumer<T> listener() {
+        return listener;
     }
 
     protected final boolean hasEnded() {
@@ -116,10 +128,12 @@ public abstract class Operation {
     }
 
     /** Runs the task after the delay, unless the operation has ended by then. */
-    protected final void after(long delayNanos, Runnable task) {
-        if (!ended) {
-            timers.add(shard.environment().after(delayNanos, task));
+    protected final Environment.Timer after(long delayNanos, Runnable task) {
+        if (ended) {
+            return () -> {};
         }
+        timers.add(shard.environment().after(delayNanos, task));
+        return timers.getLast();
     }
 
     /**
@@ -147,6 +161,43 @@ public abstract class Operation {
         return true;
     }
 
+    /** Sends a request. A failure to send is reported before this returns. */
+    protected final <R extends Reply> void call(
+            NodeId peer,
+            LongFunction<? extends Request<R>> request,
+            Consumer<R> onReply,
+            Consumer<NoReply> onFailure) {
+        Calls.Asker<R> asker =
+                new Calls.Asker<>() {
+                    @Override
+                    public void answered(NodeId from, R reply) {
+                        onReply.accept(reply);
+                    }
+
+                    @Override
+                    public void refused(NodeId from, Reply.Refused refused) {
+                        onFailure.accept(new NoReply(refused.reason().state(), refused));
+                    }
+
+                    @Override
+                    public void failed(NodeId to, ReplicaState state) {
+                        onFailure.accept(new NoReply(state, null));
+                    }
+                };
+        if (!ask(peer, request, asker)) {
+            asker.failed(peer, ReplicaState.UNREACHABLE);
+        }
+    }
+
+    /** Finds out whether the peer's shard for the key responds. A rejection is a response too. */
+    protected final void probe(NodeId peer, Key key, Consumer<Boolean> isUp) {
+        call(
+                peer,
+                id -> new Request.Probe(id, shard.epoch(), shard.rings().partitionOf(key)),
+                _ -> isUp.accept(true),
+                failure -> isUp.accept(failure.rejection() != null));
+    }
+
     /** Does not wait for the answers to its questions any more. */
     protected final void forgetQuestions() {
         for (int i = 0; i < questions.size(); i++) {
@@ -154,6 +205,14 @@ public abstract class Operation {
         }
         questions.clear();
         forgotten++;
+    }
+
+    /** Ends the operation and reports its result, unless it has already ended. */
+    protected final void finish(@Nullable T result) {
+        if (!ended) {
+            end();
+            listener.accept(result);
+        }
     }
 
     protected final void end() {

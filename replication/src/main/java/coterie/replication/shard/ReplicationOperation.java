@@ -13,20 +13,27 @@ import coterie.storage.SharedRecord;
 import coterie.storage.Slot;
 import coterie.storage.UpdateListener;
 import coterie.storage.UpdateOutcome;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** An operation that brings siblings to replicas and hears which of them hold them durably. */
-public abstract class ReplicationOperation extends Operation implements Calls.Asker<Reply.Stored> {
+public abstract class ReplicationOperation<T> extends Operation<T>
+        implements Calls.Asker<Reply.Stored> {
 
     private final Key key;
 
-    protected ReplicationOperation(ShardContext shard, Key key, long timeoutNanos) {
-        this(shard, key, timeoutNanos, null);
+    protected ReplicationOperation(
+            ShardContext shard, Key key, long timeoutNanos, Consumer<T> listener) {
+        this(shard, key, timeoutNanos, null, listener);
     }
 
     protected ReplicationOperation(
-            ShardContext shard, Key key, long timeoutNanos, @Nullable Trace trace) {
-        super(shard, timeoutNanos, trace);
+            ShardContext shard,
+            Key key,
+            long timeoutNanos,
+            @Nullable Trace trace,
+            Consumer<T> listener) {
+        super(shard, timeoutNanos, trace, listener);
         this.key = key;
     }
 

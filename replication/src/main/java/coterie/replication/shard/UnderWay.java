@@ -18,14 +18,14 @@ public final class UnderWay {
     /** The most read repairs under way, and the most surveys. */
     private static final int MAX_AFTER_READS = 256;
 
-    private final Set<Operation> lingering = new LinkedHashSet<>();
+    private final Set<Operation<?>> lingering = new LinkedHashSet<>();
     private final Window repairs = new Window(MAX_AFTER_READS);
     private final Window surveys = new Window(MAX_AFTER_READS);
-    private @Nullable Operation first;
-    private @Nullable Operation last;
+    private @Nullable Operation<?> first;
+    private @Nullable Operation<?> last;
 
-    void add(Operation operation) {
-        Operation before = last;
+    void add(Operation<?> operation) {
+        Operation<?> before = last;
         operation.previous = before;
         if (before == null) {
             first = operation;
@@ -35,9 +35,9 @@ public final class UnderWay {
         last = operation;
     }
 
-    void remove(Operation operation) {
-        Operation before = operation.previous;
-        Operation after = operation.next;
+    void remove(Operation<?> operation) {
+        Operation<?> before = operation.previous;
+        Operation<?> after = operation.next;
         if (before == null) {
             first = after;
         } else {
@@ -53,14 +53,14 @@ public final class UnderWay {
     }
 
     /** Whether the operation may go on after its answer, to hear late replies. */
-    public boolean mayLinger(Operation operation) {
+    public boolean mayLinger(Operation<?> operation) {
         return lingering.contains(operation)
                 || (lingering.size() < MAX_LINGERING
                         && operation.hasRoomToLinger()
                         && lingering.add(operation));
     }
 
-    public void lingersNoMore(Operation operation) {
+    public void lingersNoMore(Operation<?> operation) {
         lingering.remove(operation);
     }
 
@@ -76,11 +76,11 @@ public final class UnderWay {
 
     /** Tells each that the ring has changed, but for those that end meanwhile. */
     public void ringChanged() {
-        List<Operation> all = new ArrayList<>();
-        for (Operation each = first; each != null; each = each.next) {
+        List<Operation<?>> all = new ArrayList<>();
+        for (Operation<?> each = first; each != null; each = each.next) {
             all.add(each);
         }
-        for (Operation each : all) {
+        for (Operation<?> each : all) {
             if (!each.hasEnded()) {
                 each.ringChanged();
             }

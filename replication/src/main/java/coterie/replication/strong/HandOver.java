@@ -7,14 +7,13 @@ import coterie.replication.api.StrongRequest;
 import coterie.replication.message.RegisterReply;
 import coterie.replication.message.RegisterRequest;
 import coterie.replication.message.Reply;
-import coterie.replication.message.Request;
 import coterie.replication.shard.Calls;
+import coterie.replication.shard.Environment;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.Operation;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
-import coterie.ring.PartitionId;
 import coterie.ring.Target;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -26,7 +25,8 @@ import java.util.function.Consumer;
  * Hands a request to the node that proposes the key's changes. A write without a request id goes to
  * another one only where the first surely did not begin: two proposers could apply it twice.
  */
-final class HandOver extends Operation implements Calls.Asker<RegisterReply.Settled> {
+final class HandOver extends Operation<RegisterOutcome>
+        implements Calls.Asker<RegisterReply.Settled> {
 
     /** How long it waits once all candidates were tried. */
     private static final long PAUSE_NANOS = 20_000_000L;
@@ -45,7 +45,6 @@ final class HandOver extends Operation implements Calls.Asker<RegisterReply.Sett
     private final StrongRequest request;
     private final Deque<NodeId> candidates;
     private final Map<NodeId, ReplicaState> states = new TreeMap<>();
-    private final Consumer<RegisterOutcome> listener;
 
     /** How many nodes were handed the request and have neither answered nor refused. */
     private int holders;
@@ -58,10 +57,9 @@ final class HandOver extends Operation implements Calls.Asker<RegisterReply.Sett
             StrongRequest request,
             Deque<NodeId> candidates,
             Consumer<RegisterOutcome> listener) {
-        super(shard, request.timeoutNanos(), request.trace());
+        super(shard, request.timeoutNanos(), request.trace(), listener);
         this.request = request;
         this.candidates = candidates;
-        this.listener = listener;
     }
 
     /** Who may propose the key's changes now, in the order in which they are tried. */
@@ -85,7 +83,7 @@ final class HandOver extends Operation implements Calls.Asker<RegisterReply.Sett
         } else if (shard().latencies().wasJustHeard(next, shard().environment().nanos())) {
             handTo(next);
         } else {
-            new Probing(next, () -> handTo(next)).start();
+            ifUp(next, () -> handTo(next));
         }
     }
 
@@ -104,62 +102,33 @@ final class HandOver extends Operation implements Calls.Asker<RegisterReply.Sett
     }
 
     private void watch(NodeId node) {
-        after(WATCH_NANOS, new Probing(node, () -> watch(node))::start);
+        after(WATCH_NANOS, ofThisAttempt(() -> ifUp(node, () -> watch(node))));
     }
 
-    /**
-     * Asks whether a node is there: what one has that stands still is waited for in vain. A refusal
-     * says that it is, too.
-     */
-    private final class Probing implements Calls.Asker<Reply.Present> {
+    /** Probes a node, because a request to a frozen one would wait until its deadline. */
+    private void ifUp(NodeId node, Runnable next) {
+        Runnable lost = ofThisAttempt(() -> lose(node, ReplicaState.UNREACHABLE));
+        // The timeout grows with each attempt, or a distant node would never be found.
+        long usual = PATIENCE * shard().latencies().hedgeAfterNanos(node);
+        Environment.Timer timeout =
+                after(Math.max(LEAST_PATIENCE_NANOS * (attempt + 1), usual), lost);
+        Runnable found = ofThisAttempt(next);
+        probe(
+                node,
+                request.key(),
+                isUp -> {
+                    timeout.cancel();
+                    (isUp ? found : lost).run();
+                });
+    }
 
-        private final NodeId node;
-        private final Runnable ifThere;
-        private final int ofAttempt = attempt;
-        private boolean isOver;
-
-        Probing(NodeId node, Runnable ifThere) {
-            this.node = node;
-            this.ifThere = ifThere;
-        }
-
-        void start() {
-            PartitionId partition = shard().rings().partitionOf(request.key());
-            if (ask(node, id -> new Request.Probe(id, shard().epoch(), partition), this)) {
-                long usual = PATIENCE * shard().latencies().hedgeAfterNanos(node);
-                // The patience grows with each attempt, or a far node would never be found.
-                after(Math.max(LEAST_PATIENCE_NANOS * (attempt + 1), usual), () -> conclude(false));
-            } else {
-                conclude(false);
+    private Runnable ofThisAttempt(Runnable task) {
+        int current = attempt;
+        return () -> {
+            if (current == attempt && !hasEnded()) {
+                task.run();
             }
-        }
-
-        private void conclude(boolean isThere) {
-            if (isOver || ofAttempt != attempt || hasEnded()) {
-                return;
-            }
-            isOver = true;
-            if (isThere) {
-                ifThere.run();
-            } else {
-                lose(node, ReplicaState.UNREACHABLE);
-            }
-        }
-
-        @Override
-        public void answered(NodeId from, Reply.Present present) {
-            conclude(true);
-        }
-
-        @Override
-        public void refused(NodeId from, Reply.Refused refused) {
-            conclude(true);
-        }
-
-        @Override
-        public void failed(NodeId to, ReplicaState state) {
-            conclude(false);
-        }
+        };
     }
 
     private RegisterRequest.Propose request(long id) {
@@ -223,12 +192,5 @@ final class HandOver extends Operation implements Calls.Asker<RegisterReply.Sett
                 request.key(),
                 states,
                 mayHaveBegun() ? Failure.Outcome.UNKNOWN : Failure.Outcome.NOTHING_DONE);
-    }
-
-    private void finish(RegisterOutcome outcome) {
-        if (!hasEnded()) {
-            end();
-            listener.accept(outcome);
-        }
     }
 }

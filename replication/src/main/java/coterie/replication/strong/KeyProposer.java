@@ -13,6 +13,7 @@ import coterie.replication.register.Proposer;
 import coterie.replication.register.Question;
 import coterie.replication.register.State;
 import coterie.replication.register.Wish;
+import coterie.replication.shard.Backoff;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.Latencies;
@@ -29,10 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyProposer implements Proposer.Port {
 
-    /** The first pause is shorter; each next one may be twice as long. */
-    private static final long SHORTEST_PAUSE_NANOS = 2_000_000L;
-
-    private static final int MOST_DOUBLINGS = 7;
+    private static final Backoff RETRIES = new Backoff(2_000_000L, 256_000_000L);
 
     /** A phase may take this share of a request's time before the round begins again. */
     private static final int PATIENCE_SHARE = 3;
@@ -193,7 +191,7 @@ final class KeyProposer implements Proposer.Port {
         }
 
         private void beginAgainAfter(long nanos) {
-            long most = SHORTEST_PAUSE_NANOS << Math.min(attempts, MOST_DOUBLINGS);
+            long most = RETRIES.ceilingNanos(attempts);
             shard.environment()
                     .after(nanos + shard.environment().random().nextLong(most), this::beginAgain);
         }

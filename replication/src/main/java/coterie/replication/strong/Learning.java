@@ -7,6 +7,8 @@ import coterie.replication.message.Reply;
 import coterie.replication.message.Reply.Reason;
 import coterie.replication.register.Electorate;
 import coterie.replication.register.PartitionState;
+import coterie.replication.shard.Backoff;
+import coterie.replication.shard.Call;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
@@ -36,8 +38,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Learning {
 
-    private static final long SHORTEST_PAUSE_NANOS = 20_000_000L;
-    private static final int MOST_DOUBLINGS = 6;
+    private static final Backoff RETRIES = new Backoff(40_000_000L, 2_560_000_000L);
 
     private final ShardContext shard;
     private final PartitionId partition;
@@ -113,22 +114,28 @@ final class Learning {
             return;
         }
         NodeId source = sources.getFirst();
-        new Call<RegisterReply.Registers>(shard, reply -> heard(source, reply, next))
-                .start(
-                        source,
+        new Call(shard, source, Proposers.CALL_NANOS)
+                .ifInReach()
+                .send(
                         id ->
                                 new RegisterRequest.Fetch(
-                                        id, epoch, partition, positions.get(source), salvages));
+                                        id, epoch, partition, positions.get(source), salvages),
+                        page -> heard(source, page, next),
+                        failure -> tryNext(source, failure.rejection(), next));
     }
 
-    private void heard(NodeId source, @Nullable Reply reply, LongConsumer next) {
-        if (reply instanceof RegisterReply.Registers page && page.epoch().equals(epoch)) {
+    private void heard(NodeId source, RegisterReply.Registers page, LongConsumer next) {
+        if (page.epoch().equals(epoch)) {
             lacking.remove(source);
             takeIn(source, page, next);
-            return;
+        } else {
+            tryNext(source, null, next);
         }
-        if (reply instanceof Reply.Refused refused
-                ? refused.reason() == Reason.STORAGE_FAILED
+    }
+
+    private void tryNext(NodeId source, Reply.@Nullable Refused rejection, LongConsumer next) {
+        if (rejection != null
+                ? rejection.reason() == Reason.STORAGE_FAILED
                 : StrongKeySpace.isGivenUp(shard, source)) {
             lacking.add(source);
         }
@@ -137,8 +144,7 @@ final class Learning {
     }
 
     private void pause(LongConsumer next) {
-        long least = SHORTEST_PAUSE_NANOS << Math.min(failures++, MOST_DOUBLINGS);
-        next.accept(least + shard.environment().random().nextLong(least));
+        next.accept(RETRIES.nanos(failures++, shard.environment().random()));
     }
 
     private void takeIn(NodeId source, RegisterReply.Registers page, LongConsumer next) {

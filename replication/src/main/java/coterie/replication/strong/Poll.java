@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Asks replicas of a strong key, all in one epoch. Its listener may be called before it returns.
  */
-final class Poll extends Operation implements Calls.Asker<RegisterReply.Said> {
+final class Poll extends Operation<Void> implements Calls.Asker<RegisterReply.Said> {
 
     /** Who hears what they say. */
     interface Listener {
@@ -61,7 +61,7 @@ final class Poll extends Operation implements Calls.Asker<RegisterReply.Said> {
             long patienceNanos,
             @Nullable Trace trace,
             Listener listener) {
-        super(shard, patienceNanos, trace);
+        super(shard, patienceNanos, trace, _ -> listener.over());
         this.own = own;
         this.key = key;
         this.epoch = shard.epoch();
@@ -197,7 +197,7 @@ final class Poll extends Operation implements Calls.Asker<RegisterReply.Said> {
             listener.askMore();
         }
         if (outstanding == 0) {
-            finish();
+            finish(null);
         }
     }
 
@@ -217,7 +217,7 @@ final class Poll extends Operation implements Calls.Asker<RegisterReply.Said> {
     @Override
     protected void ringChanged() {
         if (!epoch.equals(shard().epoch())) {
-            finish();
+            finish(null);
         }
     }
 
@@ -225,13 +225,6 @@ final class Poll extends Operation implements Calls.Asker<RegisterReply.Said> {
     protected void expired() {
         states.replaceAll(
                 (_, state) -> state == ReplicaState.PENDING ? ReplicaState.TIMEOUT : state);
-        finish();
-    }
-
-    private void finish() {
-        if (!hasEnded()) {
-            end();
-            listener.over();
-        }
+        finish(null);
     }
 }

@@ -30,6 +30,9 @@ final class Proposers implements KeyProposer.Owner {
     /** How long a step may take for which no client waits. */
     static final long BACKGROUND_NANOS = 5_000_000_000L;
 
+    /** The timeout of a background request to one replica. */
+    static final long CALL_NANOS = 10_000_000_000L;
+
     /** What the suspended proposers may weigh: enough for about 45,000 keys. */
     private static final long SUSPENDED_BYTES = 16L << 20;
 

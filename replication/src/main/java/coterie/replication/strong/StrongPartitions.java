@@ -4,6 +4,7 @@ import coterie.replication.agreed.Disk;
 import coterie.replication.agreed.StrongTerms;
 import coterie.replication.register.PartitionState;
 import coterie.replication.register.PartitionState.Part;
+import coterie.replication.shard.JobQueue;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
@@ -11,9 +12,7 @@ import coterie.ring.PartitionId;
 import coterie.storage.Cell;
 import coterie.storage.CellListener;
 import coterie.storage.CellUpdate;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -49,11 +48,9 @@ final class StrongPartitions {
 
     private final Set<PartitionId> toLearn = new TreeSet<>();
     private final Set<PartitionId> lost = new TreeSet<>();
-    private final Deque<Learning> due = new ArrayDeque<>();
-    private int fetching;
 
-    /** Grows with each epoch and each disk, which voids what was begun before. */
-    private int generation;
+    /** Cleared with each epoch and each disk, which also voids the disk updates in progress. */
+    private final JobQueue<Learning, Long> jobs;
 
     private @Nullable Epoch lastChanging;
     private @Nullable Disk disk;
@@ -70,6 +67,12 @@ final class StrongPartitions {
         this.shard = shard;
         this.partitions = partitions;
         this.ready = ready;
+        this.jobs =
+                new JobQueue<>(
+                        shard.environment(),
+                        MOST_FETCHING,
+                        (learning, next) -> learning.step(next::accept),
+                        this::stepped);
         this.left = shard.rings().agreed().strong().areInUse() ? partitions.size() : 0;
     }
 
@@ -110,7 +113,7 @@ final class StrongPartitions {
     void checkOwnCell(PartitionId partition) {
         if (states.containsKey(partition)) {
             Consumer<Boolean> found =
-                    whileCurrent(isSound -> {
+                    jobs.untilCleared(isSound -> {
                         if (!isSound) {
                             lostOwnCell();
                         }
@@ -151,12 +154,10 @@ final class StrongPartitions {
      * Without a registered disk all is yet to be learned, so that no change counts on this node.
      */
     private void come() {
-        generation++;
+        jobs.clear();
         states.clear();
         toLearn.clear();
         lost.clear();
-        due.clear();
-        fetching = 0;
         StrongTerms terms = shard.rings().agreed().strong();
         if (terms.areInUse()) {
             partitions.stream()
@@ -182,24 +183,14 @@ final class StrongPartitions {
         return lists(partition).getLast().contains(shard.self()) ? Part.COMING : Part.NONE;
     }
 
-    /** The same listener, which hears nothing once there is another epoch or disk. */
-    private <T> Consumer<T> whileCurrent(Consumer<T> listener) {
-        int begun = generation;
-        return value -> {
-            if (begun == generation) {
-                listener.accept(value);
-            }
-        };
-    }
-
     private void comeTo(PartitionId partition, Disk agreed) {
         long epoch = shard.epoch().value();
         Part part = part(partition);
         Consumer<Optional<OwnCell>> durable =
-                whileCurrent(own ->
+                jobs.untilCleared(own ->
                         own.ifPresentOrElse(
                                 cell -> came(partition, cell, agreed), this::lostOwnCell));
-        Consumer<PartitionId> again = whileCurrent(same -> comeTo(same, agreed));
+        Consumer<PartitionId> again = jobs.untilCleared(same -> comeTo(same, agreed));
         shard.engine()
                 .change(
                         partition,
@@ -223,44 +214,27 @@ final class StrongPartitions {
         boolean isChanging = lists(partition).size() > 1;
         boolean hasToLearn = !state.whole() || (isChanging && !learned.contains(partition));
         if (toLearn.contains(partition) && hasToLearn) {
-            enqueue(
+            jobs.add(
                     new Learning(
                             shard,
                             partition,
                             state.whole(),
-                            whileCurrent(whole -> learned(partition, whole))));
+                            jobs.untilCleared(whole -> learned(partition, whole))));
         } else {
             learned(partition, state);
         }
     }
 
-    private void enqueue(Learning learning) {
-        if (toLearn.contains(learning.partition())) {
-            due.add(learning);
-            fetch();
-        }
-    }
-
-    private void fetch() {
-        while (fetching < MOST_FETCHING && !due.isEmpty()) {
-            fetching++;
-            Learning learning = due.remove();
-            Consumer<Long> stepped = whileCurrent(pauseNanos -> stepped(learning, pauseNanos));
-            learning.step(stepped::accept);
-        }
-    }
-
     private void stepped(Learning learning, long pauseNanos) {
-        fetching--;
         checkOwnCell(learning.partition());
         if (learning.isLost()
                 ? lost.add(learning.partition())
                 : lost.remove(learning.partition())) {
             publish();
         }
-        Consumer<Learning> again = whileCurrent(this::enqueue);
-        shard.environment().after(pauseNanos, () -> again.accept(learning));
-        fetch();
+        if (toLearn.contains(learning.partition())) {
+            jobs.addAfter(pauseNanos, learning);
+        }
     }
 
     private void learned(PartitionId partition, PartitionState state) {

@@ -2,13 +2,14 @@ package coterie.replication.strong;
 
 import coterie.replication.message.RegisterReply;
 import coterie.replication.message.RegisterRequest;
-import coterie.replication.message.Reply;
 import coterie.replication.register.Ballot;
 import coterie.replication.register.PartitionState;
 import coterie.replication.register.PartitionState.Part;
 import coterie.replication.register.Question;
 import coterie.replication.register.Register;
+import coterie.replication.shard.Call;
 import coterie.replication.shard.Event;
+import coterie.replication.shard.PageLoop;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transaction.Cleanup;
 import coterie.ring.Key;
@@ -26,6 +27,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,16 +39,12 @@ final class Sweep {
     private static final int STEP_REGISTERS = 128;
     private static final long STEP_BYTES = 256L << 10;
 
-    /** Where the engine had too much to do. */
-    private static final long RETRY_NANOS = 1_000_000_000L;
-
     private final ShardContext shard;
     private final RegisterRepair repair;
     private final PartitionId partition;
     private final PartitionState state;
     private final boolean salvages;
-    private final Consumer<Result> listener;
-    private @Nullable Key position;
+    private LongConsumer nextPage = _ -> {};
     private boolean isClean = true;
     private int unrepaired;
     private int tasks;
@@ -68,31 +66,28 @@ final class Sweep {
             RegisterRepair repair,
             PartitionId partition,
             PartitionState state,
-            boolean salvages,
-            Consumer<Result> listener) {
+            boolean salvages) {
         this.shard = shard;
         this.repair = repair;
         this.partition = partition;
         this.state = state;
         this.salvages = salvages;
-        this.listener = listener;
     }
 
-    void step() {
-        shard.engine()
-                .scan(new CellScan(partition, position, STEP_REGISTERS, STEP_BYTES), this::scanned);
+    void start(Consumer<Result> listener) {
+        new PageLoop<CellScan.Entry>(
+                        shard,
+                        after -> new CellScan(partition, after, STEP_REGISTERS, STEP_BYTES),
+                        this::isCurrent)
+                .run(this::scanned, () -> listener.accept(result()));
     }
 
-    private void scanned(@Nullable Page<CellScan.Entry, Key> page) {
-        if (state.epoch() != shard.epoch().value()) {
-            listener.accept(result());
-            return;
-        }
-        if (page == null) {
-            shard.environment().after(RETRY_NANOS, this::step);
-            return;
-        }
-        position = page.resumeAfter();
+    private boolean isCurrent() {
+        return state.epoch() == shard.epoch().value();
+    }
+
+    private void scanned(Page<CellScan.Entry, Key> page, LongConsumer next) {
+        nextPage = next;
         tasks++;
         List<Key> useless = new ArrayList<>();
         SortedMap<Key, Ballot> ballots = new TreeMap<>();
@@ -162,18 +157,20 @@ final class Sweep {
         for (NodeId peer : StrongKeySpace.electorate(shard, partition).members()) {
             if (!ballots.isEmpty() && !peer.equals(shard.self())) {
                 tasks++;
-                new Call<RegisterReply.Behind>(shard, reply -> compared(ballots.keySet(), reply))
-                        .start(
-                                peer,
+                new Call(shard, peer, Proposers.CALL_NANOS)
+                        .ifInReach()
+                        .send(
                                 id ->
                                         new RegisterRequest.Compare(
-                                                id, shard.epoch(), partition, ballots));
+                                                id, shard.epoch(), partition, ballots),
+                                behind -> compared(ballots.keySet(), behind),
+                                _ -> compared(Set.of(), null));
             }
         }
     }
 
-    private void compared(Set<Key> told, @Nullable Reply reply) {
-        if (reply instanceof RegisterReply.Behind behind) {
+    private void compared(Set<Key> told, RegisterReply.@Nullable Behind behind) {
+        if (behind != null) {
             isClean &= behind.keys().isEmpty();
             behind.keys().stream().filter(told::contains).forEach(key -> repair(key, false));
         } else {
@@ -221,7 +218,7 @@ final class Sweep {
 
     /** What it found in an epoch that has ended says nothing of the present one. */
     private Result result() {
-        return state.epoch() == shard.epoch().value()
+        return isCurrent()
                 ? new Result(isClean && unrepaired == 0, unrepaired)
                 : new Result(false, 0);
     }
@@ -229,8 +226,7 @@ final class Sweep {
     /** Goes on once all that a page has started is over. */
     private void done() {
         if (--tasks == 0) {
-            Runnable end = () -> listener.accept(result());
-            shard.environment().after(shard.budget().spend(0), position == null ? end : this::step);
+            nextPage.accept(shard.budget().spend(0));
         }
     }
 }

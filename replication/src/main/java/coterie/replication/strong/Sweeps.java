@@ -2,15 +2,18 @@ package coterie.replication.strong;
 
 import coterie.replication.register.PartitionState;
 import coterie.replication.register.PartitionState.Part;
+import coterie.replication.shard.Backoff;
+import coterie.replication.shard.JobQueue;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.PartitionId;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Says when each partition is swept, one at a time: after a start and a change of the ring, once a
@@ -24,18 +27,19 @@ final class Sweeps {
     /** So often a failed repair is tried again, ever later, before it is left to the rounds. */
     private static final int MOST_RETRIES = 6;
 
+    private static final Backoff RETRIES = new Backoff(SETTLE_NANOS / 2, Long.MAX_VALUE);
+
     private static final long SCRUB_NANOS = 86_400_000_000_000L;
 
     private final ShardContext shard;
     private final StrongPartitions partitions;
     private final RegisterRepair repair;
     private final Set<PartitionId> unclean = new LinkedHashSet<>();
-    private final SequencedSet<PartitionId> due = new LinkedHashSet<>();
+    private final JobQueue<PartitionId, Sweep.@Nullable Result> jobs;
     private final Set<PartitionId> toSalvage = new TreeSet<>();
     private final Map<PartitionId, Integer> unrepaired = new TreeMap<>();
     private final Map<PartitionId, Integer> failures = new TreeMap<>();
     private final List<PartitionId> all;
-    private boolean isSweeping;
     private boolean isPlanned;
     private boolean scrubs;
     private volatile int unrepairedKeys;
@@ -49,6 +53,7 @@ final class Sweeps {
         this.all = all;
         this.partitions = partitions;
         this.repair = repair;
+        this.jobs = new JobQueue<>(shard.environment(), 1, this::sweep, this::swept);
     }
 
     void changed(PartitionId partition) {
@@ -94,34 +99,27 @@ final class Sweeps {
     }
 
     void startRound() {
-        due.addAll(unclean);
-        next();
+        List.copyOf(unclean).forEach(jobs::add);
     }
 
-    private void next() {
-        while (!isSweeping && !due.isEmpty()) {
-            PartitionId partition = due.removeFirst();
-            PartitionState state = partitions.state(partition);
-            if (state != null
-                    && (state.whole() || state.part() == Part.NONE)
-                    && StrongKeySpace.isSettled(shard)) {
-                isSweeping = true;
-                unclean.remove(partition);
-                partitions.checkOwnCell(partition);
-                new Sweep(
-                                shard,
-                                repair,
-                                partition,
-                                state,
-                                toSalvage.remove(partition),
-                                result -> swept(partition, result))
-                        .step();
-            }
+    /** Reports null if the partition cannot be swept now. */
+    private void sweep(PartitionId partition, Consumer<Sweep.@Nullable Result> listener) {
+        PartitionState state = partitions.state(partition);
+        if (state != null
+                && (state.whole() || state.part() == Part.NONE)
+                && StrongKeySpace.isSettled(shard)) {
+            unclean.remove(partition);
+            partitions.checkOwnCell(partition);
+            new Sweep(shard, repair, partition, state, toSalvage.remove(partition)).start(listener);
+        } else {
+            listener.accept(null);
         }
     }
 
-    private void swept(PartitionId partition, Sweep.Result result) {
-        isSweeping = false;
+    private void swept(PartitionId partition, Sweep.@Nullable Result result) {
+        if (result == null) {
+            return;
+        }
         if (!result.isClean()) {
             unclean.add(partition);
         }
@@ -133,19 +131,12 @@ final class Sweeps {
         unrepaired.put(partition, result.unrepaired());
         unrepaired.remove(partition, 0);
         unrepairedKeys = unrepaired.values().stream().mapToInt(Integer::intValue).sum();
-        next();
     }
 
     private void retryLater(PartitionId partition) {
         int failed = failures.merge(partition, 1, Integer::sum);
         if (failed <= MOST_RETRIES) {
-            shard.environment()
-                    .after(
-                            (SETTLE_NANOS / 2) << (failed - 1),
-                            () -> {
-                                due.add(partition);
-                                next();
-                            });
+            jobs.addAfter(RETRIES.ceilingNanos(failed - 1), partition);
         }
     }
 

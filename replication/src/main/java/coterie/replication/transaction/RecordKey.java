@@ -6,6 +6,7 @@ import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.register.Condition;
 import coterie.replication.register.Version;
+import coterie.replication.shard.Backoff;
 import coterie.replication.shard.Event;
 import coterie.ring.Key;
 import java.util.Objects;
@@ -24,8 +25,7 @@ record RecordKey(Task task, Key key) {
     /** Or so long for each of its keys if that is more, since it may take them one by one. */
     private static final long PATIENCE_A_KEY_NANOS = 50_000_000;
 
-    private static final long FIRST_PAUSE_NANOS = 1_000_000;
-    private static final long LONGEST_PAUSE_NANOS = 8_000_000;
+    private static final Backoff POLLS = new Backoff(1_000_000, 8_000_000);
 
     /** A record with the version under which it stands. */
     record Stored(TransactionRecord record, Version version) {
@@ -87,28 +87,19 @@ record RecordKey(Task task, Key key) {
 
     /** Tells the record once this try is open no more, and aborts it if that takes too long. */
     void awaitEnd(Version attempt, Consumer<@Nullable Stored> listener) {
-        poll(attempt, task.remainingNanos(), FIRST_PAUSE_NANOS, listener);
+        poll(attempt, task.remainingNanos(), 0, listener);
     }
 
     private void poll(
-            Version attempt,
-            long leftAtFirst,
-            long pauseNanos,
-            Consumer<@Nullable Stored> listener) {
-        Runnable again =
-                () ->
-                        poll(
-                                attempt,
-                                leftAtFirst,
-                                Math.min(2 * pauseNanos, LONGEST_PAUSE_NANOS),
-                                listener);
+            Version attempt, long leftAtFirst, int polls, Consumer<@Nullable Stored> listener) {
+        Runnable again = () -> poll(attempt, leftAtFirst, polls + 1, listener);
         read(stored -> {
             if (stored == null || !stored.isOf(attempt) || !stored.record().isOpen()) {
                 listener.accept(stored);
             } else if (leftAtFirst - task.remainingNanos()
                     < Math.max(
                             PATIENCE_NANOS, PATIENCE_A_KEY_NANOS * stored.record().keys().size())) {
-                task.pause(pauseNanos, again);
+                task.pause(POLLS, polls, again);
             } else {
                 abort(stored, aborted -> listener.accept(aborted), again);
             }

@@ -4,6 +4,7 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.register.Fence;
+import coterie.replication.shard.Backoff;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.Event;
 import coterie.ring.Key;
@@ -24,12 +25,7 @@ final class Task {
 
     private static final long MILLI = 1_000_000;
 
-    /**
-     * How long a register that has failed is left alone at first; each further failure doubles it.
-     */
-    private static final long RETRY_NANOS = 20 * MILLI;
-
-    private static final int MOST_DOUBLINGS = 4;
+    private static final Backoff RETRIES = new Backoff(20 * MILLI, 320 * MILLI);
 
     /** A step gives up earlier by this share of the time, so that its reason arrives. */
     private static final int ANSWER_SHARE = 20;
@@ -141,14 +137,14 @@ final class Task {
 
     /** Goes on after a failure. */
     void retry(Runnable next) {
-        pause(RETRY_NANOS << Math.min(failures++, MOST_DOUBLINGS), next);
+        pause(RETRIES, failures++, next);
     }
 
-    /** Goes on after a random time between half of this one and all of it. */
-    void pause(long nanos, Runnable next) {
+    /** Goes on after a pause. */
+    void pause(Backoff backoff, int earlier, Runnable next) {
         Environment environment = site.environment();
         environment.after(
-                environment.random().nextLong(nanos / 2, nanos),
+                backoff.nanos(earlier, environment.random()),
                 () -> {
                     if (!hasEnded) {
                         next.run();

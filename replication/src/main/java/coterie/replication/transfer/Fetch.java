@@ -4,6 +4,7 @@ import coterie.replication.repair.CommonRecords;
 import coterie.replication.repair.Exchange;
 import coterie.replication.repair.FetchedPage;
 import coterie.replication.repair.RepairContext;
+import coterie.replication.shard.Backoff;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Arrival;
@@ -32,6 +33,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Fetch {
 
+    private static final Backoff RETRIES = new Backoff(250_000_000L, 5_000_000_000L);
+
     private final RepairContext repair;
     private final ShardContext shard;
     private final Arrival arrival;
@@ -48,7 +51,7 @@ final class Fetch {
     private long bytes;
     private long keysOfAll;
     private long verifiedCommit = Long.MAX_VALUE;
-    private long pauseNanos;
+    private int failures;
 
     /**
      * @param givenUp the members that go, and for which nobody waits
@@ -90,10 +93,9 @@ final class Fetch {
         return keysOfAll;
     }
 
-    /** How long to wait before the next attempt: twice as long each time, between the bounds. */
-    long nextPauseNanos(long shortestNanos, long longestNanos) {
-        pauseNanos = Math.clamp(2 * pauseNanos, shortestNanos, longestNanos);
-        return pauseNanos;
+    /** Counts a failed attempt, and returns the pause before the next. */
+    long nextPauseNanos() {
+        return RETRIES.nanos(failures++, shard.environment().random());
     }
 
     /**
@@ -154,7 +156,7 @@ final class Fetch {
         after = page.resumeAfter();
         keys += page.keys();
         bytes += page.bytes();
-        pauseNanos = 0;
+        failures = 0;
         keysOfAll = after == null ? keys : Math.max(keys, (long) (keys / shareBefore(after)));
         progress.run();
         isCopied = after == null;

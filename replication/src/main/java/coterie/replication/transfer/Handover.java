@@ -2,6 +2,8 @@ package coterie.replication.transfer;
 
 import coterie.replication.replica.Completeness;
 import coterie.replication.shard.BackgroundBudget;
+import coterie.replication.shard.Backoff;
+import coterie.replication.shard.PageLoop;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
@@ -15,7 +17,7 @@ import coterie.storage.merkle.TreeQuery;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
+import java.util.function.LongConsumer;
 
 /**
  * Goes through one partition for the records of which this node is not to hold a copy: those of
@@ -34,16 +36,22 @@ final class Handover {
 
     static final long PAGE_BYTES = 512L << 10;
 
+    private static final Backoff RETRIES = new Backoff(500_000_000L, 10_000_000_000L);
+
+    /** For a record that stays until it is verified, which takes all replicas. */
+    private static final Backoff UNVERIFIED_RETRIES =
+            new Backoff(500_000_000L, Handovers.LOOK_NANOS);
+
     private final ShardContext shard;
     private final Completeness completeness;
     private final PartitionId partition;
     private final boolean drops;
     private final Epoch epoch;
     private final int place;
-    private @Nullable Key after;
+    private final PageLoop<Scan.Entry> pages;
     private boolean isAgain;
     private boolean isUnsure;
-    private long pauseNanos;
+    private int failures;
 
     /**
      * @param drops whether the records are dropped in the end
@@ -55,6 +63,11 @@ final class Handover {
         this.drops = drops;
         this.epoch = shard.epoch();
         this.place = placeOf(shard, partition);
+        this.pages =
+                new PageLoop<>(
+                        shard,
+                        after -> new Scan(partition, after, PAGE_RECORDS, PAGE_BYTES),
+                        this::isCurrent);
     }
 
     /** The place of this node by the ring of reads, or one behind the last. */
@@ -68,15 +81,10 @@ final class Handover {
         return partition;
     }
 
-    /** How long to wait before the next attempt: twice as long each time, between the bounds. */
-    long nextPauseNanos(long shortestNanos, long longestNanos) {
-        pauseNanos = Math.clamp(2 * pauseNanos, shortestNanos, longestNanos);
-        return pauseNanos;
-    }
-
-    /** Whether something was found that stays until it is verified, which takes all replicas. */
-    boolean isUnsure() {
-        return isUnsure;
+    /** Counts a failed attempt, and returns the pause before the next. */
+    long nextPauseNanos() {
+        return (isUnsure ? UNVERIFIED_RETRIES : RETRIES)
+                .nanos(failures++, shard.environment().random());
     }
 
     /**
@@ -85,8 +93,8 @@ final class Handover {
      * @param listener hears at its end whether nothing is left
      */
     void attempt(Consumer<Boolean> listener) {
-        if (after != null) {
-            step(listener);
+        if (pages.position() != null) {
+            scan(listener);
             return;
         }
         isAgain = false;
@@ -108,30 +116,30 @@ final class Handover {
                                                     if (isNone) {
                                                         listener.accept(true);
                                                     } else {
-                                                        step(listener);
+                                                        scan(listener);
                                                     }
                                                 }));
     }
 
-    private void step(Consumer<Boolean> listener) {
-        if (!shard.epoch().equals(epoch)) {
-            listener.accept(false);
-            return;
-        }
-        Scan scan = new Scan(partition, after, PAGE_RECORDS, PAGE_BYTES);
-        shard.engine()
-                .scan(
-                        scan,
-                        page -> {
-                            if (page == null) {
-                                listener.accept(false);
-                            } else {
-                                read(page, listener);
-                            }
-                        });
+    private boolean isCurrent() {
+        return shard.epoch().equals(epoch);
     }
 
-    private void read(Page<Scan.Entry, Key> page, Consumer<Boolean> listener) {
+    private void scan(Consumer<Boolean> listener) {
+        pages.run(
+                (page, next) -> handOver(page, next, listener),
+                () -> {
+                    if (isCurrent() && isAgain) {
+                        // What was dropped is gone when a look through all of it finds nothing.
+                        attempt(listener);
+                    } else {
+                        listener.accept(isCurrent() && !isUnsure);
+                    }
+                });
+    }
+
+    private void handOver(
+            Page<Scan.Entry, Key> page, LongConsumer next, Consumer<Boolean> listener) {
         List<HandoverPage.One> beyond = new ArrayList<>();
         for (Scan.Entry entry : page.entries()) {
             if (entry.held() instanceof Held.Found(StoredRecord record)
@@ -145,43 +153,20 @@ final class Handover {
             }
         }
         long wait = shard.budget().spend(BackgroundBudget.costBytes(page));
-        shard.environment().after(wait, () -> handOver(page, beyond, listener));
-    }
-
-    private void handOver(
-            Page<Scan.Entry, Key> page, List<HandoverPage.One> beyond, Consumer<Boolean> listener) {
-        if (!shard.epoch().equals(epoch)) {
-            listener.accept(false);
-        } else if (beyond.isEmpty()) {
-            goOn(page, listener);
-        } else {
-            new HandoverPage(
-                            shard,
-                            partition,
-                            beyond,
-                            drops,
-                            outcome -> {
-                                if (outcome == HandoverPage.Outcome.FAILED) {
-                                    listener.accept(false);
-                                } else {
-                                    isAgain |= drops;
-                                    pauseNanos = 0;
-                                    goOn(page, listener);
-                                }
-                            })
-                    .start();
+        if (beyond.isEmpty()) {
+            next.accept(wait);
+            return;
         }
-    }
-
-    private void goOn(Page<Scan.Entry, Key> page, Consumer<Boolean> listener) {
-        after = page.resumeAfter();
-        if (after != null) {
-            step(listener);
-        } else if (isAgain) {
-            // What was dropped is gone when a look through all of it finds nothing.
-            attempt(listener);
-        } else {
-            listener.accept(!isUnsure);
-        }
+        Consumer<HandoverPage.Outcome> ended =
+                outcome -> {
+                    if (outcome == HandoverPage.Outcome.FAILED) {
+                        listener.accept(false);
+                    } else {
+                        isAgain |= drops;
+                        failures = 0;
+                        next.accept(shard.budget().spend(0));
+                    }
+                };
+        new HandoverPage(shard, partition, beyond, drops, ended).start();
     }
 }

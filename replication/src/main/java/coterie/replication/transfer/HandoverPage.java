@@ -1,9 +1,7 @@
 package coterie.replication.transfer;
 
-import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.message.RepairReply;
 import coterie.replication.message.RepairRequest;
-import coterie.replication.shard.Calls;
 import coterie.replication.shard.Delivery;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
@@ -28,14 +26,13 @@ import java.util.function.Consumer;
  * versions it lacks, brings it those, and only when all of them hold all durably, drops the records
  * here, each if it is still what was brought.
  */
-final class HandoverPage extends Delivery {
+final class HandoverPage extends Delivery<HandoverPage.Outcome> {
 
     static final long TIMEOUT_NANOS = 30_000_000_000L;
 
     private final PartitionId partition;
     private final List<One> records;
     private final boolean drops;
-    private final Consumer<Outcome> listener;
     private final Deque<Lacking> waiting = new ArrayDeque<>();
     private int asking;
     private int dropping;
@@ -67,11 +64,10 @@ final class HandoverPage extends Delivery {
             List<One> records,
             boolean drops,
             Consumer<Outcome> listener) {
-        super(shard, TIMEOUT_NANOS);
+        super(shard, TIMEOUT_NANOS, listener);
         this.partition = partition;
         this.records = records;
         this.drops = drops;
-        this.listener = listener;
     }
 
     void start() {
@@ -90,46 +86,28 @@ final class HandoverPage extends Delivery {
             return;
         }
         asking = byHolder.size();
-        byHolder.forEach((holder, lot) -> new Asking(holder, lot).start());
+        byHolder.forEach(this::findMissing);
     }
 
-    /** One question about what somebody lacks. */
-    private final class Asking implements Calls.Asker<RepairReply.Missing> {
-        private final NodeId holder;
-        private final List<One> lot;
-
-        Asking(NodeId holder, List<One> lot) {
-            this.holder = holder;
-            this.lot = lot;
-        }
-
-        void start() {
-            List<Expected> versions =
-                    lot.stream().map(one -> Expected.of(one.key(), one.record())).toList();
-            if (!ask(
-                    holder,
-                    id -> new RepairRequest.FindMissing(id, shard().epoch(), partition, versions),
-                    this)) {
-                finish(Outcome.FAILED);
-            }
-        }
-
-        @Override
-        public void answered(NodeId from, RepairReply.Missing missing) {
-            if (missing.which().length() <= lot.size()) {
-                asking--;
-                missing.which().stream()
-                        .forEach(place -> waiting.add(new Lacking(holder, lot.get(place))));
-                goOn();
-            } else {
-                finish(Outcome.FAILED);
-            }
-        }
-
-        @Override
-        public void failed(NodeId to, ReplicaState state) {
-            finish(Outcome.FAILED);
-        }
+    private void findMissing(NodeId holder, List<One> lot) {
+        List<Expected> versions =
+                lot.stream().map(one -> Expected.of(one.key(), one.record())).toList();
+        Consumer<RepairReply.Missing> answered =
+                missing -> {
+                    if (missing.which().length() <= lot.size()) {
+                        asking--;
+                        missing.which().stream()
+                                .forEach(place -> waiting.add(new Lacking(holder, lot.get(place))));
+                        goOn();
+                    } else {
+                        finish(Outcome.FAILED);
+                    }
+                };
+        call(
+                holder,
+                id -> new RepairRequest.FindMissing(id, shard().epoch(), partition, versions),
+                answered,
+                _ -> finish(Outcome.FAILED));
     }
 
     @Override
@@ -177,12 +155,5 @@ final class HandoverPage extends Delivery {
     @Override
     protected void expired() {
         finish(Outcome.FAILED);
-    }
-
-    private void finish(Outcome outcome) {
-        if (!hasEnded()) {
-            end();
-            listener.accept(outcome);
-        }
     }
 }

@@ -1,10 +1,9 @@
 package coterie.replication.transfer;
 
 import coterie.replication.replica.Completeness;
+import coterie.replication.shard.JobQueue;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.PartitionId;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
@@ -22,9 +21,6 @@ final class Handovers {
     /** The most partitions that are gone through at a time. */
     static final int MAX_RUNNING = 4;
 
-    static final long SHORTEST_PAUSE_NANOS = 500_000_000L;
-    static final long LONGEST_PAUSE_NANOS = 10_000_000_000L;
-
     /** After which it looks again. */
     static final long LOOK_NANOS = 60_000_000_000L;
 
@@ -33,11 +29,7 @@ final class Handovers {
     private final List<PartitionId> partitions;
     private final Runnable progress;
     private final NavigableSet<PartitionId> left = new TreeSet<>();
-    private final Deque<Handover> due = new ArrayDeque<>();
-    private boolean mayRun;
-    private boolean isGoing;
-    private int running;
-    private long turn;
+    private final JobQueue<Handover, Boolean> jobs;
 
     /**
      * @param partitions those of the shard
@@ -52,20 +44,28 @@ final class Handovers {
         this.completeness = completeness;
         this.partitions = partitions;
         this.progress = progress;
-        reckon();
+        this.jobs =
+                new JobQueue<>(shard.environment(), MAX_RUNNING, Handover::attempt, this::ended);
+        partitions.stream().filter(this::mayHoldTooMuch).forEach(left::add);
     }
 
     /** Begins to work. */
     void start() {
-        mayRun = true;
-        goOn();
+        ringChanged();
         lookAgain();
     }
 
     /** The shard goes by another epoch: all begins anew. */
     void ringChanged() {
-        reckon();
-        goOn();
+        jobs.clear();
+        left.clear();
+        partitions.stream().filter(this::mayHoldTooMuch).forEach(left::add);
+        boolean isSettled = !shard.rings().topology().isChanging();
+        if (isSettled || isHandingOver()) {
+            for (PartitionId partition : List.copyOf(left)) {
+                jobs.add(new Handover(shard, completeness, partition, isSettled));
+            }
+        }
     }
 
     /** Whether something is to be handed over before this node may go. */
@@ -83,21 +83,8 @@ final class Handovers {
         return left.size();
     }
 
-    private void reckon() {
-        turn++;
-        running = 0;
-        left.clear();
-        due.clear();
-        boolean isSettled = !shard.rings().topology().isChanging();
-        for (PartitionId partition : partitions) {
-            if (Handover.placeOf(shard, partition) > 0) {
-                left.add(partition);
-            }
-        }
-        if (isSettled || isHandingOver()) {
-            left.forEach(
-                    partition -> due.add(new Handover(shard, completeness, partition, isSettled)));
-        }
+    private boolean mayHoldTooMuch(PartitionId partition) {
+        return Handover.placeOf(shard, partition) > 0;
     }
 
     private void lookAgain() {
@@ -105,62 +92,23 @@ final class Handovers {
                 .after(
                         LOOK_NANOS,
                         () -> {
-                            if (!shard.rings().topology().isChanging()) {
-                                lookAtRest();
-                                goOn();
+                            for (PartitionId partition : partitions) {
+                                if (!shard.rings().topology().isChanging()
+                                        && mayHoldTooMuch(partition)
+                                        && left.add(partition)) {
+                                    jobs.add(new Handover(shard, completeness, partition, true));
+                                }
                             }
                             lookAgain();
                         });
     }
 
-    /** At those of which nothing is known to be left. */
-    private void lookAtRest() {
-        for (PartitionId partition : partitions) {
-            if (Handover.placeOf(shard, partition) > 0 && left.add(partition)) {
-                due.add(new Handover(shard, completeness, partition, true));
-            }
-        }
-    }
-
-    /** What an attempt is called back with may come before this returns. */
-    private void goOn() {
-        if (isGoing) {
-            return;
-        }
-        isGoing = true;
-        while (mayRun && running < MAX_RUNNING && !due.isEmpty()) {
-            Handover next = due.remove();
-            long began = turn;
-            running++;
-            next.attempt(nothingLeft -> {
-                if (began == turn) {
-                    ended(next, nothingLeft);
-                }
-            });
-        }
-        isGoing = false;
-    }
-
-    private void ended(Handover one, boolean nothingLeft) {
-        running--;
+    private void ended(Handover handover, boolean nothingLeft) {
         if (nothingLeft) {
-            left.remove(one.partition());
+            left.remove(handover.partition());
             progress.run();
         } else {
-            long longest = one.isUnsure() ? LOOK_NANOS : LONGEST_PAUSE_NANOS;
-            long pause = one.nextPauseNanos(SHORTEST_PAUSE_NANOS, longest);
-            long jitter = shard.environment().random().nextLong(pause / 4);
-            long began = turn;
-            shard.environment()
-                    .after(
-                            pause + jitter,
-                            () -> {
-                                if (began == turn) {
-                                    due.add(one);
-                                    goOn();
-                                }
-                            });
+            jobs.addAfter(handover.nextPauseNanos(), handover);
         }
-        goOn();
     }
 }

@@ -4,15 +4,14 @@ import coterie.replication.message.TransferStatus;
 import coterie.replication.message.TransferStatus.Running;
 import coterie.replication.repair.RepairContext;
 import coterie.replication.shard.Event;
+import coterie.replication.shard.JobQueue;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Arrival;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Undertaking;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -30,18 +29,13 @@ public final class Transfers {
     /** The most replicas of one shard that are made at a time. */
     static final int MAX_RUNNING = 4;
 
-    static final long SHORTEST_PAUSE_NANOS = 250_000_000L;
-    static final long LONGEST_PAUSE_NANOS = 5_000_000_000L;
-
     private final RepairContext repair;
     private final ShardContext shard;
     private final List<PartitionId> partitions;
     private final Handovers handovers;
-    private final Deque<Fetch> due = new ArrayDeque<>();
-    private final List<Fetch> running = new ArrayList<>();
+    private final JobQueue<Fetch, Boolean> jobs;
     private final List<Fetch> fetches = new ArrayList<>();
     private int fetchesLeft;
-    private boolean isGoing;
     private @Nullable Epoch allCome;
     private volatile TransferStatus status;
 
@@ -53,6 +47,7 @@ public final class Transfers {
         this.shard = repair.shard();
         this.partitions = partitions;
         this.handovers = new Handovers(shard, repair.completeness(), partitions, this::publish);
+        this.jobs = new JobQueue<>(shard.environment(), MAX_RUNNING, Fetch::attempt, this::ended);
         reckon();
         this.status = statusNow();
     }
@@ -67,14 +62,14 @@ public final class Transfers {
         reckon();
         handovers.ringChanged();
         publish();
-        goOn();
+        fetchIfAllHaveCome();
     }
 
     /** Every member has come to the epoch, with which a change begins. */
     public void mayFetch(Epoch begun) {
         if (allCome == null || allCome.compareTo(begun) < 0) {
             allCome = begun;
-            goOn();
+            fetchIfAllHaveCome();
         }
     }
 
@@ -87,8 +82,7 @@ public final class Transfers {
 
     /** Which replicas are to be made; in the second step of a change all of them are. */
     private void reckon() {
-        due.clear();
-        running.clear();
+        jobs.clear();
         fetchesLeft = 0;
         if (shard.holders().isBeginning()) {
             fetches.clear();
@@ -98,8 +92,7 @@ public final class Transfers {
                     fetches.add(new Fetch(repair, arrival, givenUp(), this::publish));
                 }
             }
-            due.addAll(fetches);
-            fetchesLeft = due.size();
+            fetchesLeft = fetches.size();
         }
     }
 
@@ -119,22 +112,10 @@ public final class Transfers {
                 : List.of();
     }
 
-    /** What an attempt is called back with may come before this returns. */
-    private void goOn() {
-        if (isGoing) {
-            return;
+    private void fetchIfAllHaveCome() {
+        if (fetchesLeft > 0 && shard.epoch().equals(allCome)) {
+            fetches.forEach(jobs::add);
         }
-        isGoing = true;
-        while (shard.epoch().equals(allCome) && running.size() < MAX_RUNNING && !due.isEmpty()) {
-            Fetch next = due.remove();
-            running.add(next);
-            next.attempt(isMade -> {
-                if (running.remove(next)) {
-                    ended(next, isMade);
-                }
-            });
-        }
-        isGoing = false;
     }
 
     private void ended(Fetch fetch, boolean isMade) {
@@ -142,21 +123,9 @@ public final class Transfers {
             shard.happened(Event.REPLICA_MADE);
             fetchesLeft--;
         } else {
-            long pause = fetch.nextPauseNanos(SHORTEST_PAUSE_NANOS, LONGEST_PAUSE_NANOS);
-            long jitter = shard.environment().random().nextLong(pause / 4);
-            Epoch epoch = shard.epoch();
-            shard.environment()
-                    .after(
-                            pause + jitter,
-                            () -> {
-                                if (epoch.equals(shard.epoch())) {
-                                    due.add(fetch);
-                                    goOn();
-                                }
-                            });
+            jobs.addAfter(fetch.nextPauseNanos(), fetch);
         }
         publish();
-        goOn();
     }
 
     private void publish() {
@@ -172,7 +141,7 @@ public final class Transfers {
                 handovers.isDropping() ? left : 0,
                 fetches.stream().mapToLong(Fetch::keys).sum(),
                 fetches.stream().mapToLong(Fetch::bytes).sum(),
-                running.stream().limit(TransferStatus.MAX_RUNNING).map(this::told).toList());
+                jobs.running().stream().limit(TransferStatus.MAX_RUNNING).map(this::told).toList());
     }
 
     private Running told(Fetch fetch) {

@@ -2,6 +2,7 @@ package coterie.replication.vertx;
 
 import coterie.replication.agreed.HostPort;
 import coterie.replication.message.Message;
+import coterie.replication.shard.Backoff;
 import coterie.replication.shard.Environment.Timer;
 import coterie.storage.codec.MalformedException;
 import io.vertx.core.Future;
@@ -56,6 +57,7 @@ final class OutgoingConnection {
     private final TransportParts parts;
     private final NetClient client;
     private final Backoff backoff;
+    private int failures;
     private final Outbox outbox;
     private final Heartbeat heartbeat;
     private State state = State.IDLE;
@@ -74,9 +76,7 @@ final class OutgoingConnection {
         this.client = client;
         this.tried = peer.address();
         PeerSettings.Limits limits = parts.limits();
-        this.backoff =
-                new Backoff(
-                        limits.firstRetry(), limits.longestRetry(), loop.environment().random());
+        this.backoff = new Backoff(limits.firstRetry().toNanos(), limits.longestRetry().toNanos());
         this.outbox = new Outbox(loop, limits, parts.counters());
         this.heartbeat =
                 new Heartbeat(
@@ -276,7 +276,7 @@ final class OutgoingConnection {
         cancelTimer();
         state = State.READY;
         drawsLeft = MOST_DRAWS;
-        backoff.reset();
+        failures = 0;
         lastTrouble = "";
         parts.counters().outgoing.incrementAndGet();
         outbox.open(opened, greeting.frameBytes());
@@ -319,7 +319,7 @@ final class OutgoingConnection {
             LOG.info("{} at {}: {}", peer.id(), tried, trouble);
             lastTrouble = trouble;
         }
-        timer = loop.schedule(backoff.nextNanos(), this::retry);
+        timer = loop.schedule(backoff.nanos(failures++, loop.environment().random()), this::retry);
     }
 
     private void cancelTimer() {

@@ -40,12 +40,11 @@ class HandoverScanTest {
         handover.attempt(nothingLeft::add);
         stage.pass(1_000);
         stage.engineHears(_ -> true);
-        assertThat(nothingLeft).containsExactly(false);
+        assertThat(nothingLeft).isEmpty();
 
-        handover.attempt(nothingLeft::add);
-        stage.pass(1_000);
+        stage.pass(2_000);
 
-        assertThat(nothingLeft).containsExactly(false, true);
+        assertThat(nothingLeft).containsExactly(true);
         assertThat(held(stage.one(), stage, key)).isInstanceOf(Held.Missing.class);
         assertThat(held(stage.two(), stage, key)).isInstanceOf(Held.Found.class);
     }

@@ -1,0 +1,91 @@
+package coterie.replication.shard;
+
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.SequencedSet;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/**
+ * Runs background jobs on partitions in order of arrival, a limited number at a time. A job is
+ * queued at most once.
+ *
+ * @param <J> a job
+ * @param <R> the result of one run of a job
+ */
+public final class JobQueue<J, R> {
+
+    private final Environment environment;
+    private final int maxRunning;
+    private final BiConsumer<J, Consumer<R>> runner;
+    private final BiConsumer<J, R> onResult;
+    private final SequencedSet<J> waiting = new LinkedHashSet<>();
+    private final List<J> running = new ArrayList<>();
+    private int generation;
+    private boolean isStarting;
+
+    /**
+     * @param runner starts a job, and reports its result once, possibly before it returns
+     */
+    public JobQueue(
+            Environment environment,
+            int maxRunning,
+            BiConsumer<J, Consumer<R>> runner,
+            BiConsumer<J, R> onResult) {
+        this.environment = environment;
+        this.maxRunning = maxRunning;
+        this.runner = runner;
+        this.onResult = onResult;
+    }
+
+    public void add(J job) {
+        waiting.add(job);
+        startJobs();
+    }
+
+    public void addAfter(long delayNanos, J job) {
+        Consumer<J> add = untilCleared(this::add);
+        environment.after(delayNanos, () -> add.accept(job));
+    }
+
+    /** Drops the waiting and delayed jobs, and ignores the results of the running ones. */
+    public void clear() {
+        generation++;
+        waiting.clear();
+        running.clear();
+    }
+
+    public List<J> running() {
+        return running;
+    }
+
+    /** The same listener, which is no longer called after the next {@link #clear}. */
+    public <T> Consumer<T> untilCleared(Consumer<T> listener) {
+        int current = generation;
+        return value -> {
+            if (current == generation) {
+                listener.accept(value);
+            }
+        };
+    }
+
+    private void startJobs() {
+        if (isStarting) {
+            return; // jobs that end at once must not deepen the stack
+        }
+        isStarting = true;
+        while (running.size() < maxRunning && !waiting.isEmpty()) {
+            J job = waiting.removeFirst();
+            running.add(job);
+            runner.accept(
+                    job,
+                    untilCleared(result -> {
+                        running.remove(job);
+                        onResult.accept(job, result);
+                        startJobs();
+                    }));
+        }
+        isStarting = false;
+    }
+}
