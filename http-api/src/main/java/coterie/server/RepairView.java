@@ -67,22 +67,22 @@ final class RepairView implements RepairStatus {
 
     @Override
     public AntiEntropyStatus antiEntropy() {
-        return node.repair().antiEntropy();
+        return node.antiEntropy();
     }
 
     @Override
     public void startRound(IntConsumer listener) {
-        node.repair().startRound(listener);
+        node.startRound(listener);
     }
 
     @Override
     public long backgroundBytesPerSecond() {
-        return node.repair().backgroundBytesPerSecond();
+        return node.backgroundBytesPerSecond();
     }
 
     @Override
     public void comparisons(Consumer<Comparisons> listener) {
-        node.repair().exchanges(exchanges -> withTrees(exchanges, listener));
+        node.exchanges(exchanges -> withTrees(exchanges, listener));
     }
 
     private void withTrees(List<PeerExchange> exchanges, Consumer<Comparisons> listener) {

@@ -143,7 +143,7 @@ public final class Server {
         Sampler sampler = new Sampler(node, node, System::nanoTime);
         return new HttpApi.Parts(
                 sampler,
-                node.strongKeys(),
+                node,
                 node,
                 node,
                 clusterId,
@@ -310,7 +310,7 @@ public final class Server {
 
     /** The same for strong keys. */
     public StrongKeys strongKeys() {
-        return node.strongKeys();
+        return node;
     }
 
     /** Whether it takes requests for values. */

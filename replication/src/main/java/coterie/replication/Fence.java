@@ -1,16 +1,12 @@
 package coterie.replication;
 
-import coterie.replication.message.RegisterRequest;
-import coterie.replication.message.RepairRequest;
 import coterie.replication.message.Reply;
 import coterie.replication.message.Reply.Reason;
-import coterie.replication.message.ReportRequest;
 import coterie.replication.message.Request;
 import coterie.replication.request.Coordinator;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Epoch;
-import coterie.ring.Key;
 import coterie.ring.NodeId;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -55,7 +51,7 @@ final class Fence {
     void admit(NodeId from, Request<?> request) {
         Epoch own = shard.epoch();
         long ahead = request.epoch().value() - own.value();
-        if (ahead == 0 || isOfAnyEpoch(request) || isDuplicate(from, request)) {
+        if (ahead == 0 || request.acceptsAnyEpoch() || isDuplicate(from, request)) {
             serve(from, request, ahead);
         } else if (ahead < -1) {
             refuse(from, request, Reason.OTHER_EPOCH);
@@ -64,13 +60,6 @@ final class Fence {
         } else {
             park(from, request);
         }
-    }
-
-    private static boolean isOfAnyEpoch(Request<?> request) {
-        return request instanceof RepairRequest
-                || request instanceof RegisterRequest
-                || request instanceof ReportRequest
-                || request instanceof Request.Probe;
     }
 
     /** Whose answer stands already, by whatever ring it was given. */
@@ -124,24 +113,9 @@ final class Fence {
      * Reads are answered by anybody.
      */
     private boolean isForReplica(Request<?> request) {
-        return switch (request) {
-            case Request.Read _,
-                    Request.ListKeys _,
-                    Request.Probe _,
-                    ReportRequest _,
-                    RegisterRequest<?> _,
-                    RepairRequest<?> _ ->
-                    true;
-            case Request.Replicate replicate -> {
-                NodeId hintFor = replicate.hintFor();
-                yield mayHold(replicate.key(), hintFor == null ? shard.self() : hintFor);
-            }
-            case Request.Deliver deliver -> mayHold(deliver.key(), shard.self());
-            case Request.ForwardWrite write -> mayHold(write.key(), shard.self());
-        };
-    }
-
-    private boolean mayHold(Key key, NodeId holder) {
-        return shard.holders().isOne(shard.rings().partitionOf(key), holder);
+        NodeId replica = request.replica(shard.self());
+        return replica == null
+                || shard.holders()
+                        .isOne(request.partition(shard.rings().reads().partitioner()), replica);
     }
 }

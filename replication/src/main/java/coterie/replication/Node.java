@@ -11,8 +11,13 @@ import coterie.replication.api.PutRequest;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.Reports;
+import coterie.replication.api.SnapshotOutcome;
 import coterie.replication.api.StrongKeys;
+import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
+import coterie.replication.api.StrongStatus;
+import coterie.replication.api.TransactionOutcome;
+import coterie.replication.api.TransactionRequest;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.cluster.Agreement;
 import coterie.replication.cluster.AgreementView;
@@ -20,13 +25,26 @@ import coterie.replication.cluster.ClusterChanges;
 import coterie.replication.cluster.ClusterView;
 import coterie.replication.cluster.Decision;
 import coterie.replication.cluster.DiskRegistry;
+import coterie.replication.cluster.RingDuties;
+import coterie.replication.hint.HintAges;
+import coterie.replication.message.Consensus;
+import coterie.replication.message.Gossip;
+import coterie.replication.message.LeaseGrant;
 import coterie.replication.message.Message;
-import coterie.replication.message.NodeMessage;
+import coterie.replication.message.Position;
+import coterie.replication.message.Remember;
+import coterie.replication.message.Remembered;
 import coterie.replication.message.Reply;
 import coterie.replication.message.Request;
+import coterie.replication.message.RingReport;
 import coterie.replication.message.TransferStatus;
+import coterie.replication.repair.AntiEntropyStatus;
+import coterie.replication.repair.PeerExchange;
+import coterie.replication.repair.ScrubStatus;
 import coterie.replication.rollback.Memory;
+import coterie.replication.rollback.RollbackGuard;
 import coterie.replication.shard.BackgroundBudget;
+import coterie.replication.shard.Environment;
 import coterie.replication.shard.HeldRecords;
 import coterie.replication.shard.NodePort;
 import coterie.replication.shard.NodeSettings;
@@ -35,27 +53,34 @@ import coterie.replication.shard.Rings;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.shard.ShardParts;
 import coterie.replication.shard.Witnesses;
+import coterie.replication.strong.StrongShard;
+import coterie.replication.transaction.Transactions;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
 import coterie.ring.Topology;
+import coterie.storage.HintCount;
 import coterie.storage.ShardMap;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A whole database node, apart from its sockets, files and threads.
  *
- * <p>It has some shards, and does no more itself than to bring each request and each message to the
- * shard that has its key. A node that was stopped by its process's death leaves nothing to clean
- * up; there is therefore no way to stop one but to drop it, with its environments.
+ * <p>It routes each request and message to the shard that has its key. The roles that exist once
+ * for each node (failure detection, the metadata log, ring changes and rollback detection) run on
+ * the first shard. Its methods may be called from any thread, unless they say otherwise.
+ *
+ * <p>A node that was stopped by its process's death leaves nothing to clean up; there is therefore
+ * no way to stop one but to drop it, with its environments.
  */
 public final class Node
-        implements NodePort, KeyValueStore, ClusterView, ClusterChanges, PeerListener {
+        implements NodePort, KeyValueStore, StrongKeys, ClusterView, ClusterChanges, PeerListener {
 
     private final NodeId self;
     private final Partitioner partitioner;
@@ -63,8 +88,14 @@ public final class Node
     private final List<HeldRecords> heldRecords;
     private final ShardMap shardMap;
     private final List<Shard> shards;
-    private final NodeRepair repair;
-    private final NodeRoles roles;
+    private final Shard first;
+    private final Rounds rounds;
+    private final HintAges hintAges = new HintAges();
+    private final OwnDisk disk;
+    private final Reachability reachability;
+    private final @Nullable Agreement agreement;
+    private final @Nullable RingDuties duties;
+    private final @Nullable RollbackGuard guard;
     private volatile View view;
     private volatile Epoch adopted;
 
@@ -112,8 +143,21 @@ public final class Node
         for (ShardParts part : parts) {
             shards.add(shard(part, agreed, shards.size()));
         }
-        this.repair = new NodeRepair(self, shards);
-        this.roles = new NodeRoles(this, shards, agreement, memory);
+        this.first = shards.getFirst();
+        this.rounds = new Rounds(first.context(), round -> toAll(shard -> shard.startRound(round)));
+        this.agreement = agreement;
+        this.disk = new OwnDisk(shards);
+        this.reachability = new Reachability(this, first);
+        Environment environment = first.context().environment();
+        OwnShards own = new OwnShards(this, shards, disk, agreement);
+        this.duties =
+                agreement == null
+                        ? null
+                        : new RingDuties(self, agreement, own, environment, settings.ring());
+        this.guard =
+                memory == null
+                        ? null
+                        : new RollbackGuard(memory, environment, own, () -> topology().epoch());
     }
 
     private Shard shard(ShardParts part, AgreedState agreed, int number) {
@@ -133,24 +177,44 @@ public final class Node
 
     /** Begins to watch the other members, and to repair. */
     public void start() {
-        shards.forEach(shard -> shard.post(shard::start));
-        repair.start();
-        roles.start(this::adopt);
+        toAll(Shard::start);
+        first.post(rounds::start);
+        first.post(reachability::start);
+        if (agreement != null) {
+            agreement.follow(this::adopt);
+        }
+        tell(agreement, Agreement::start);
+        tell(duties, RingDuties::start);
+        tell(guard, RollbackGuard::start);
+    }
+
+    private void toAll(Consumer<Shard> task) {
+        shards.forEach(shard -> shard.post(() -> task.accept(shard)));
+    }
+
+    private <R> void tell(@Nullable R role, Consumer<R> task) {
+        if (role != null) {
+            first.post(() -> task.accept(role));
+        }
     }
 
     @Override
     public void propose(Command command, long timeoutNanos, Consumer<Decision> listener) {
-        roles.propose(command, timeoutNanos, listener);
+        if (agreement == null) {
+            first.post(() -> listener.accept(new Decision.NotAgreed("nothing changes here")));
+        } else {
+            tell(agreement, role -> role.propose(command, timeoutNanos, listener));
+        }
     }
 
     @Override
     public boolean mayUseNewestFormat(List<NodeId> dead) {
-        return roles.mayUseNewestFormat(dead);
+        return agreement == null || agreement.mayUseNewestFormat(dead);
     }
 
     @Override
     public AgreementView agreement() {
-        return roles.agreement();
+        return agreement == null ? AgreementView.NOBODY : agreement.view();
     }
 
     @Override
@@ -181,7 +245,7 @@ public final class Node
         shard.post(() -> shard.coordinator().list(request, listener));
     }
 
-    Shard shardOf(ListRequest request) {
+    private Shard shardOf(ListRequest request) {
         return shards.get(Math.floorMod(request.bucket().hashCode(), shards.size()));
     }
 
@@ -193,17 +257,64 @@ public final class Node
      *     found out that it forgot something
      */
     public void findDisk(DiskRegistry registry) {
-        roles.findDisk(registry);
+        first.post(() -> disk.find(registry));
     }
 
     @Override
     public void findDiskAgain() {
-        roles.findDiskAgain();
+        first.post(disk::findAgain);
     }
 
-    /** The cluster's strong keys, through this node. */
-    public StrongKeys strongKeys() {
-        return new NodeStrongKeys(this, shards, roles);
+    @Override
+    public void strong(StrongRequest request, Consumer<StrongOutcome> listener) {
+        toStrong(shardOf(request.key()), keys -> keys.request(request, listener), listener);
+    }
+
+    @Override
+    public void transact(TransactionRequest request, Consumer<TransactionOutcome> listener) {
+        toStrong(
+                shardOf(Transactions.recordOf(request.id())),
+                keys -> keys.transact(request, listener),
+                listener);
+    }
+
+    @Override
+    public void snapshot(List<Key> named, long timeoutNanos, Consumer<SnapshotOutcome> listener) {
+        toStrong(
+                shardOf(named.getFirst()),
+                keys -> keys.snapshot(named, timeoutNanos, listener),
+                listener);
+    }
+
+    @Override
+    public void listStrong(ListRequest request, Consumer<ListOutcome> listener) {
+        toStrong(shardOf(request), keys -> keys.list(request, listener), listener);
+    }
+
+    /** A cluster's first request has the disks registered, and tries again meanwhile. */
+    private void toStrong(
+            Shard shard, Consumer<StrongShard> request, Consumer<? super Failure> refused) {
+        Runnable task = () -> request.accept(shard.strong());
+        if (agreed().strong().areInUse()) {
+            shard.post(task);
+            return;
+        }
+        first.post(() -> {
+            if (disk.wantStrongKeys()) {
+                shard.post(task);
+            } else {
+                refused.accept(
+                        new Failure.NotReady(
+                                "strong keys are available once every member runs a version that supports them"));
+            }
+        });
+    }
+
+    @Override
+    public StrongStatus strongStatus() {
+        return shards.stream()
+                .map(shard -> shard.strong().status())
+                .reduce(StrongStatus.NONE, StrongStatus::plus);
     }
 
     @Override
@@ -216,10 +327,20 @@ public final class Node
     public void received(NodeId from, Message message) {
         switch (message) {
             case Request<?> request -> {
-                Shard shard = shardOf(Shard.partitionOf(request, partitioner));
+                Shard shard = shardOf(request.partition(partitioner));
                 shard.post(() -> shard.take(from, request));
             }
-            case NodeMessage ofAll -> roles.received(from, ofAll);
+            case Gossip gossip -> first.post(() -> reachability.received(from, gossip));
+            case Consensus consensus -> {
+                if (knowsItsAge() || !consensus.message().asksForVote()) {
+                    tell(agreement, role -> role.received(from, consensus.message()));
+                }
+            }
+            case RingReport report -> tell(duties, role -> role.received(from, report));
+            case LeaseGrant grant -> tell(duties, role -> role.received(from, grant));
+            case Remember request -> tell(guard, role -> role.received(from, request));
+            case Position report -> tell(guard, role -> role.received(from, report));
+            case Remembered answer -> tell(guard, role -> role.received(from, answer));
             case Reply reply -> {
                 int number = (int) reply.id() & ((1 << Message.SHARD_BITS) - 1);
                 if (number < shards.size()) {
@@ -230,7 +351,7 @@ public final class Node
         }
     }
 
-    Shard shardOf(Key key) {
+    private Shard shardOf(Key key) {
         return shardOf(partitioner.of(key));
     }
 
@@ -240,14 +361,17 @@ public final class Node
 
     @Override
     public void connected(NodeId peer) {
-        shards.forEach(shard -> shard.post(() -> shard.connected(peer)));
-        roles.connected(peer);
+        toAll(shard -> shard.connected(peer));
+        first.post(() -> reachability.connected(peer));
+        tell(guard, role -> role.connected(peer));
+        tell(agreement, role -> role.connected(peer));
     }
 
     @Override
     public void disconnected(NodeId peer) {
-        shards.forEach(shard -> shard.post(() -> shard.disconnected(peer)));
-        roles.disconnected(peer);
+        toAll(shard -> shard.disconnected(peer));
+        first.post(() -> reachability.disconnected(peer));
+        tell(guard, role -> role.disconnected(peer));
     }
 
     /** Changes nothing by itself: the peer counts as disconnected besides. */
@@ -276,7 +400,7 @@ public final class Node
      */
     public void adopt(AgreedState agreed) {
         view = View.of(agreed);
-        roles.metadataChanged();
+        tell(guard, RollbackGuard::metadataChanged);
         adopt(agreed, 0);
     }
 
@@ -286,7 +410,7 @@ public final class Node
         next.post(() -> {
             next.adopt(agreed);
             if (shard == 0) {
-                roles.reachability().ringChanged();
+                reachability.ringChanged();
             }
             if (shard + 1 < shards.size()) {
                 adopt(agreed, shard + 1);
@@ -296,55 +420,53 @@ public final class Node
         });
     }
 
-    /**
-     * The epoch by which all shards go, each request that is under way among them. From any thread.
-     */
+    /** The epoch by which all shards go, each request that is under way among them. */
     public Epoch adopted() {
         return adopted;
     }
 
     /**
-     * Whether this node may answer strict requests by the ring that it knows. From any thread.
+     * Whether this node may answer strict requests by the ring that it knows.
      *
      * @param nowNanos by the first shard's clock
      */
     @Override
     public boolean mayServeStrict(long nowNanos) {
-        return roles.mayServeStrict(nowNanos);
+        return duties == null || duties.mayServeStrict(nowNanos);
     }
 
     /**
-     * Whether this node has a lease on the ring, or is none that needs one. From any thread.
+     * Whether this node has a lease on the ring, or is none that needs one.
      *
      * @param nowNanos by the first shard's clock
      */
     public boolean hasLease(long nowNanos) {
-        return roles.hasLease(nowNanos);
+        return duties == null || duties.hasLease(nowNanos);
     }
 
     @Override
     public @Nullable TransferStatus progress() {
-        return roles.progress();
+        return duties == null ? null : duties.progress();
     }
 
     @Override
     public long silentNanos(NodeId member) {
-        return roles.silentNanos(member);
+        return duties == null || reachability.isReachable(member) ? 0 : duties.silentNanos(member);
     }
 
-    /** How far the shards are with what they fetch and hand over. From any thread. */
+    /** How far the shards are with what they fetch and hand over. */
     public List<TransferStatus> transfers() {
         return shards.stream().map(shard -> shard.progress()).toList();
     }
 
     /** All have come to the epoch: what this node is to hold can be fetched now. */
     void mayFetch(Epoch begun) {
-        shards.forEach(shard -> shard.post(() -> shard.transfers().mayFetch(begun)));
+        toAll(shard -> shard.transfers().mayFetch(begun));
     }
 
     @Override
     public void fetchRing(NodeId from) {
-        roles.fetchRing(from);
+        tell(agreement, role -> role.catchUp(from));
     }
 
     @Override
@@ -354,17 +476,20 @@ public final class Node
 
     @Override
     public boolean isReachable(NodeId member) {
-        return roles.reachability().isReachable(member);
+        return reachability.isReachable(member);
     }
 
     @Override
     public Epoch highestEpochHeard() {
-        return roles.reachability().highestEpoch();
+        return reachability.highestEpoch();
     }
 
-    /** A member that was out of reach answers again, so its hints can be brought to it at once. */
-    void memberIsBack(NodeId member) {
-        shards.forEach(shard -> shard.post(() -> shard.back(member)));
+    /** A member has become unreachable, or is back and can be given its hints at once. */
+    void reachChanged(NodeId member, boolean isBack) {
+        tell(duties, RingDuties::reachChanged);
+        if (isBack) {
+            toAll(shard -> shard.back(member));
+        }
     }
 
     /**
@@ -377,41 +502,104 @@ public final class Node
 
     @Override
     public boolean knowsItsAge() {
-        return roles.knowsItsAge();
+        return guard == null || guard.isSettled();
     }
 
     @Override
     public boolean isVouchedFor() {
-        return roles.isVouchedFor();
+        return guard == null || guard.isVouchedFor();
     }
 
     @Override
     public @Nullable Witnesses witnesses() {
-        return roles.witnesses();
+        return guard;
     }
 
     @Override
     public List<NodeId> awaitedMembers() {
-        return roles.awaitedMembers();
+        return guard == null ? List.of() : guard.awaited();
     }
 
     @Override
     public void trustDirectory() {
-        roles.trustDirectory();
+        tell(guard, RollbackGuard::trust);
     }
 
     @Override
     public void tellOwnOldestHint() {
-        repair.tellOwnOldestHint();
+        first.post(() ->
+                heardOldestHint(self, first.context().environment().nanos(), oldestHintMillis()));
     }
 
     /** What the members say about themselves. */
     public Reports reports() {
-        return shards.getFirst().reporting();
+        return first.reporting();
     }
 
-    /** How this node keeps its replicas equal to others'. */
-    public NodeRepair repair() {
-        return repair;
+    /**
+     * Begins a round of anti-entropy over every partition and peer, at once.
+     *
+     * @param listener hears the round's number, on the mailbox of a shard
+     */
+    public void startRound(IntConsumer listener) {
+        first.post(() -> listener.accept(rounds.beginOne()));
+    }
+
+    /** How far the last round of anti-entropy has come. */
+    public AntiEntropyStatus antiEntropy() {
+        return shards.stream()
+                .map(shard -> shard.antiEntropy().status())
+                .reduce(AntiEntropyStatus::plus)
+                .orElse(AntiEntropyStatus.NONE);
+    }
+
+    /**
+     * What is known of the comparisons of each partition with each peer.
+     *
+     * @param listener hears of them, by shard, partition and peer, on the mailbox of a shard
+     */
+    public void exchanges(Consumer<List<PeerExchange>> listener) {
+        gather(0, new ArrayList<>(), listener);
+    }
+
+    private void gather(
+            int shard, List<PeerExchange> found, Consumer<List<PeerExchange>> listener) {
+        shards.get(shard)
+                .post(() -> {
+                    found.addAll(shards.get(shard).antiEntropy().exchanges());
+                    if (shard + 1 == shards.size()) {
+                        listener.accept(List.copyOf(found));
+                    } else {
+                        gather(shard + 1, found, listener);
+                    }
+                });
+    }
+
+    /** What all shards together may spend now on work that nobody waits for. */
+    public long backgroundBytesPerSecond() {
+        return shards.stream().mapToLong(shard -> shard.context().budget().bytesPerSecond()).sum();
+    }
+
+    /** What the search for damaged records has done. */
+    public ScrubStatus scrub() {
+        return shards.stream()
+                .map(shard -> shard.scrub().status())
+                .reduce(ScrubStatus::plus)
+                .orElse(ScrubStatus.NONE);
+    }
+
+    /** A member has said how old its oldest hint is; on the first shard's mailbox. */
+    void heardOldestHint(NodeId member, long askedAtNanos, long ageMillis) {
+        toAll(shard -> shard.tombstones().heardOldestHint(member, askedAtNanos, ageMillis));
+    }
+
+    /** The age of this node's oldest hint, see {@link HintAges}; on the first shard's mailbox. */
+    long oldestHintMillis() {
+        Environment environment = first.context().environment();
+        List<HintCount> hints =
+                shards.stream()
+                        .flatMap(shard -> shard.context().engine().hintCounts().stream())
+                        .toList();
+        return hintAges.oldestMillis(environment.nanos(), environment.wallMillis(), hints);
     }
 }

@@ -25,17 +25,14 @@ final class Reachability implements GossipPort, GossipListener {
     private final Shard first;
     private final ShardContext shard;
     private final Gossiper gossiper;
-    private final Runnable changed;
     private final Set<NodeId> lost = new TreeSet<>();
     private volatile Set<NodeId> unreachable = Set.of();
     private volatile Epoch highestEpoch;
 
     /**
      * @param first the shard on whose mailbox it runs
-     * @param changed hears that a member was lost, or is back
      */
-    Reachability(Node node, Shard first, Runnable changed) {
-        this.changed = changed;
+    Reachability(Node node, Shard first) {
         this.node = node;
         this.first = first;
         this.shard = first.context();
@@ -95,15 +92,12 @@ final class Reachability implements GossipPort, GossipListener {
             lost.add(member);
         }
         unreachable = Set.copyOf(lost);
-        changed.run();
-        if (reachable) {
-            node.memberIsBack(member);
-        }
+        node.reachChanged(member, reachable);
     }
 
     @Override
     public void heardOldestHint(NodeId member, long askedAtNanos, long ageMillis) {
-        node.repair().heardOldestHint(member, askedAtNanos, ageMillis);
+        node.heardOldestHint(member, askedAtNanos, ageMillis);
     }
 
     @Override
@@ -146,7 +140,7 @@ final class Reachability implements GossipPort, GossipListener {
     /** Over all shards: a tombstone waits for the oldest hint that anybody may still bring. */
     @Override
     public long oldestHintMillis() {
-        return node.repair().oldestHintMillis();
+        return node.oldestHintMillis();
     }
 
     @Override

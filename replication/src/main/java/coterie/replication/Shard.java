@@ -27,7 +27,6 @@ import coterie.replication.strong.StrongShard;
 import coterie.replication.transfer.Transfers;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.ring.Partitioner;
 import java.util.List;
 
 /**
@@ -105,21 +104,6 @@ public final class Shard {
             fence.ringChanged();
             hintDelivery.ringChanged();
         }
-    }
-
-    /** The partition whose shard serves the request. */
-    static PartitionId partitionOf(Request<?> request, Partitioner partitioner) {
-        return switch (request) {
-            case Request.Read read -> partitioner.of(read.key());
-            case Request.Replicate replicate -> partitioner.of(replicate.key());
-            case Request.Deliver deliver -> partitioner.of(deliver.key());
-            case Request.ForwardWrite write -> partitioner.of(write.key());
-            case Request.ListKeys list -> list.partition();
-            case Request.Probe probe -> probe.partition();
-            case ReportRequest _ -> PartitionId.of(0);
-            case RegisterRequest<?> register -> register.partition(partitioner);
-            case RepairRequest<?> repair -> repair.partition();
-        };
     }
 
     /** Takes another node's request: serves it, now or later, or refuses it. */

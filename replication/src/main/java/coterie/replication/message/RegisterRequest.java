@@ -31,8 +31,11 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
     /** After so many bytes of values such a page ends, but for its first register. */
     int REGISTERS_BYTES = 512 << 10;
 
-    /** What it is about. */
-    PartitionId partition(Partitioner partitioner);
+    /** The role that serves it compares the epochs itself. */
+    @Override
+    default boolean acceptsAnyEpoch() {
+        return true;
+    }
 
     /** Asks a replica. Answered by {@link RegisterReply.Said}. */
     record Ask(long id, Epoch epoch, Key key, Question question, int timeoutMillis)
@@ -43,6 +46,11 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
         @Override
         public PartitionId partition(Partitioner partitioner) {
             return partitioner.of(key);
+        }
+
+        @Override
+        public Timing timing() {
+            return question instanceof Question.Read ? Timing.IMMEDIATE : Timing.PROMPT;
         }
 
         @Override
@@ -193,6 +201,11 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
         @Override
         public PartitionId partition(Partitioner partitioner) {
             return keys.partition();
+        }
+
+        @Override
+        public Timing timing() {
+            return Timing.PROMPT;
         }
 
         @Override

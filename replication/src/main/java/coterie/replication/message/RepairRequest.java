@@ -3,6 +3,7 @@ package coterie.replication.message;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
+import coterie.ring.Partitioner;
 import coterie.storage.Collect;
 import coterie.storage.Expected;
 import coterie.storage.codec.Input;
@@ -41,6 +42,17 @@ public sealed interface RepairRequest<R extends RepairReply> extends Request<R> 
 
     /** The partition that the two have in common. */
     PartitionId partition();
+
+    @Override
+    default PartitionId partition(Partitioner partitioner) {
+        return partition();
+    }
+
+    /** The role that serves it compares the epochs itself. */
+    @Override
+    default boolean acceptsAnyEpoch() {
+        return true;
+    }
 
     /**
      * Asks for a node of a Merkle tree and its children. Answered by {@link

@@ -1,6 +1,8 @@
 package coterie.replication.message;
 
 import coterie.ring.Epoch;
+import coterie.ring.PartitionId;
+import coterie.ring.Partitioner;
 import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
@@ -9,6 +11,16 @@ import coterie.storage.codec.Output;
 public record ReportRequest(long id, Epoch epoch, String topic) implements Request<Reply.Reported> {
 
     static final int KIND = 0x0A;
+
+    @Override
+    public PartitionId partition(Partitioner partitioner) {
+        return PartitionId.of(0);
+    }
+
+    @Override
+    public boolean acceptsAnyEpoch() {
+        return true;
+    }
 
     @Override
     public Class<Reply.Reported> replyType() {

@@ -8,6 +8,7 @@ import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
+import coterie.ring.Partitioner;
 import coterie.storage.SharedRecord;
 import coterie.storage.StoredRecord;
 import coterie.storage.codec.Input;
@@ -26,9 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface Request<R extends Reply> extends Message
         permits Request.Read,
-                Request.Replicate,
-                Request.Deliver,
-                Request.ForwardWrite,
+                Request.Write,
                 Request.ListKeys,
                 Request.Probe,
                 ReportRequest,
@@ -37,6 +36,48 @@ public sealed interface Request<R extends Reply> extends Message
 
     /** The type of its reply. */
     Class<R> replyType();
+
+    /** The partition whose shard serves it. */
+    PartitionId partition(Partitioner partitioner);
+
+    /** Whether a node at any epoch takes it. Otherwise the epochs must be equal or adjacent. */
+    default boolean acceptsAnyEpoch() {
+        return false;
+    }
+
+    /** The node that it stores a record for, which must be a replica; null if it stores none. */
+    default @Nullable NodeId replica(NodeId receiver) {
+        return null;
+    }
+
+    default Timing timing() {
+        return Timing.DELAYED;
+    }
+
+    /** What the time until the reply says about the peer. */
+    enum Timing {
+        /** It waits for nothing, so it measures how near the peer is. */
+        IMMEDIATE,
+        /** It waits at most for the peer's disk, so a long silence makes the peer suspect. */
+        PROMPT,
+        /** It waits for other nodes or for the background budget. */
+        DELAYED
+    }
+
+    /** A request that stores a record under an ordinary key. */
+    sealed interface Write<R extends Reply> extends Request<R> {
+        Key key();
+
+        @Override
+        default PartitionId partition(Partitioner partitioner) {
+            return partitioner.of(key());
+        }
+
+        @Override
+        default NodeId replica(NodeId receiver) {
+            return receiver;
+        }
+    }
 
     /**
      * Asks what a replica holds under the key. Answered by {@link Reply.HeldReply}.
@@ -71,6 +112,16 @@ public sealed interface Request<R extends Reply> extends Message
         public static Read ofAll(long id, Epoch epoch, Key key) {
             return new Read(
                     id, epoch, key, StoredRecord.MAX_COPIES, StoredRecord.MAX_COPIES, false);
+        }
+
+        @Override
+        public PartitionId partition(Partitioner partitioner) {
+            return partitioner.of(key);
+        }
+
+        @Override
+        public Timing timing() {
+            return Timing.IMMEDIATE;
         }
 
         @Override
@@ -125,10 +176,20 @@ public sealed interface Request<R extends Reply> extends Message
             SharedRecord record,
             @Nullable NodeId hintFor,
             int timeoutMillis)
-            implements Request<Reply.Stored> {
+            implements Write<Reply.Stored> {
 
         static final int KIND = 0x02;
         private static final int AS_HINT = 1;
+
+        @Override
+        public NodeId replica(NodeId receiver) {
+            return hintFor == null ? receiver : hintFor;
+        }
+
+        @Override
+        public Timing timing() {
+            return Timing.PROMPT;
+        }
 
         @Override
         public Class<Reply.Stored> replyType() {
@@ -169,7 +230,7 @@ public sealed interface Request<R extends Reply> extends Message
      * @param timeoutMillis after which nobody waits for the answer any more
      */
     record Deliver(long id, Epoch epoch, Key key, SharedRecord record, int timeoutMillis)
-            implements Request<Reply.Delivered> {
+            implements Write<Reply.Delivered> {
 
         static final int KIND = 0x06;
 
@@ -219,7 +280,7 @@ public sealed interface Request<R extends Reply> extends Message
             QuorumTerms terms,
             int timeoutMillis,
             boolean isTraced)
-            implements Request<Reply.Forwarded> {
+            implements Write<Reply.Forwarded> {
 
         static final int KIND = 0x03;
         private static final int WITH_CONTEXT = 1;
@@ -319,6 +380,16 @@ public sealed interface Request<R extends Reply> extends Message
         private static final int WITH_AFTER = 1;
 
         @Override
+        public PartitionId partition(Partitioner partitioner) {
+            return partition;
+        }
+
+        @Override
+        public Timing timing() {
+            return Timing.PROMPT;
+        }
+
+        @Override
         public Class<Reply.Keys> replyType() {
             return Reply.Keys.class;
         }
@@ -358,6 +429,21 @@ public sealed interface Request<R extends Reply> extends Message
     record Probe(long id, Epoch epoch, PartitionId partition) implements Request<Reply.Present> {
 
         static final int KIND = 0x09;
+
+        @Override
+        public PartitionId partition(Partitioner partitioner) {
+            return partition;
+        }
+
+        @Override
+        public boolean acceptsAnyEpoch() {
+            return true;
+        }
+
+        @Override
+        public Timing timing() {
+            return Timing.PROMPT;
+        }
 
         @Override
         public Class<Reply.Present> replyType() {

@@ -2,12 +2,8 @@ package coterie.replication.shard;
 
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.message.Message;
-import coterie.replication.message.RegisterRequest;
-import coterie.replication.message.RepairRequest;
 import coterie.replication.message.Reply;
-import coterie.replication.message.ReportRequest;
 import coterie.replication.message.Request;
-import coterie.replication.register.Question;
 import coterie.ring.NodeId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -90,40 +86,19 @@ public final class Calls {
         long id = sequence++ << Message.SHARD_BITS | shard;
         long now = environment.nanos();
         Request<R> request = question.apply(id);
-        open.put(id, new Call<>(to, request.replyType(), asker, now, isRead(request)));
-        if (isAnsweredAtOnce(request)) {
+        open.put(
+                id,
+                new Call<>(
+                        to,
+                        request.replyType(),
+                        asker,
+                        now,
+                        request.timing() == Request.Timing.IMMEDIATE));
+        if (request.timing() != Request.Timing.DELAYED) {
             latencies.asked(to, now);
         }
         environment.send(to, request);
         return id;
-    }
-
-    /** Reads wait for no sync, so their times tell how near a peer is. */
-    private static boolean isRead(Request<?> request) {
-        return request.replyType() == Reply.HeldReply.class
-                || (request instanceof RegisterRequest.Ask ask
-                        && ask.question() instanceof Question.Read);
-    }
-
-    /** Others wait for third nodes, or are answered when there is time for them. */
-    private static boolean isAnsweredAtOnce(Request<?> request) {
-        return switch (request) {
-            case Request.Read _,
-                    Request.Replicate _,
-                    Request.ListKeys _,
-                    Request.Probe _,
-                    RegisterRequest.Ask _,
-                    RegisterRequest.ListRegisters _ ->
-                    true;
-            case Request.Deliver _,
-                    Request.ForwardWrite _,
-                    ReportRequest _,
-                    RegisterRequest.Propose _,
-                    RegisterRequest.Fetch _,
-                    RegisterRequest.Compare _,
-                    RepairRequest<?> _ ->
-                    false;
-        };
     }
 
     /** Does not wait for the answer any more. */

@@ -191,7 +191,7 @@ class HeldRecordsTest {
     private static void writeStrongly(Node node) {
         Content value = new Content("a/b", new byte[RECORD_BYTES]);
         Change write = new Change(Condition.Always.ALWAYS, value, null);
-        node.strongKeys().strong(new StrongRequest(KEY, write, null, TIMEOUT_NANOS), _ -> {});
+        node.strong(new StrongRequest(KEY, write, null, TIMEOUT_NANOS), _ -> {});
     }
 
     @Test
@@ -203,7 +203,7 @@ class HeldRecordsTest {
         troupe.onArrival((_, message) -> !(message instanceof RegisterReply.Said));
         first.heldRecords(0).add(NodeSettings.DEFAULT.heldBytes() - RECORD_BYTES);
 
-        first.strongKeys().strong(new StrongRequest(KEY, null, null, TIMEOUT_NANOS), _ -> {});
+        first.strong(new StrongRequest(KEY, null, null, TIMEOUT_NANOS), _ -> {});
 
         troupe.pass(10);
         assertThat(first.heldRecords(0).areTooMany()).isTrue();

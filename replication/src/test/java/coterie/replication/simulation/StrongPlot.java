@@ -79,7 +79,6 @@ final class StrongPlot {
             cluster.servers()
                     .get(random.nextInt(cluster.servers().size()))
                     .node()
-                    .repair()
                     .startRound(_ -> {});
         }
     }
@@ -121,7 +120,7 @@ final class StrongPlot {
 
     private StrongStatus status() {
         return cluster.servers().stream()
-                .map(one -> one.node().strongKeys().strongStatus())
+                .map(one -> one.node().strongStatus())
                 .reduce(StrongStatus.NONE, StrongStatus::plus);
     }
 

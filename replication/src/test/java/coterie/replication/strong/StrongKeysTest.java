@@ -49,7 +49,7 @@ class StrongKeysTest {
     private List<StrongOutcome> ask(String node, @Nullable Change change, @Nullable Fence fence) {
         List<StrongOutcome> outcomes = new ArrayList<>();
         StrongRequest request = new StrongRequest(KEY, change, fence, TIMEOUT_NANOS);
-        troupe.node(node).strongKeys().strong(request, outcomes::add);
+        troupe.node(node).strong(request, outcomes::add);
         return outcomes;
     }
 

@@ -77,7 +77,6 @@ final class StrongTroupe {
             Troupe troupe, String node, String key, @Nullable Change change) {
         List<StrongOutcome> outcomes = new ArrayList<>();
         troupe.node(node)
-                .strongKeys()
                 .strong(new StrongRequest(key(key), change, null, TIMEOUT_NANOS), outcomes::add);
         return outcomes;
     }
@@ -124,7 +123,7 @@ final class StrongTroupe {
     /** Has each of the nodes make a round of anti-entropy. */
     static void sweep(Troupe troupe, List<String> nodes) {
         for (String node : nodes) {
-            troupe.node(node).repair().startRound(_ -> {});
+            troupe.node(node).startRound(_ -> {});
             troupe.pass(2_000);
         }
     }
@@ -134,7 +133,6 @@ final class StrongTroupe {
             Troupe troupe, String node, String prefix, int limit, byte @Nullable [] after) {
         List<ListOutcome> outcomes = new ArrayList<>();
         troupe.node(node)
-                .strongKeys()
                 .listStrong(
                         new ListRequest("b", prefix.getBytes(UTF_8), after, limit, TIMEOUT_NANOS),
                         outcomes::add);

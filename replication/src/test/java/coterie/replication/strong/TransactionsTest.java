@@ -64,7 +64,6 @@ class TransactionsTest {
             String node, String id, @Nullable Fence fence, Part... parts) {
         List<TransactionOutcome> outcomes = new ArrayList<>();
         troupe.node(node)
-                .strongKeys()
                 .transact(
                         new TransactionRequest(id, List.of(parts), fence, TIMEOUT_NANOS),
                         outcomes::add);
@@ -77,14 +76,13 @@ class TransactionsTest {
 
     private StrongOutcome request(String node, StrongRequest request) {
         List<StrongOutcome> outcomes = new ArrayList<>();
-        troupe.node(node).strongKeys().strong(request, outcomes::add);
+        troupe.node(node).strong(request, outcomes::add);
         return first(troupe, outcomes);
     }
 
     private SnapshotOutcome snapshot(String... keys) {
         List<SnapshotOutcome> outcomes = new ArrayList<>();
         troupe.node("n1")
-                .strongKeys()
                 .snapshot(
                         Stream.of(keys).map(StrongTroupe::key).toList(),
                         TIMEOUT_NANOS,
@@ -346,7 +344,6 @@ class TransactionsTest {
         List<Class<?>> outcomes = new ArrayList<>();
         for (int i = 0; i < 6; i++) {
             troupe.node("n1")
-                    .strongKeys()
                     .snapshot(
                             names.stream().map(StrongTroupe::key).toList(),
                             TIMEOUT_NANOS,
@@ -385,7 +382,7 @@ class TransactionsTest {
                         served.add(number);
                         outcomes.add(outcome);
                     };
-            StrongKeys node = troupe.node(ALL.get(i % 3)).strongKeys();
+            StrongKeys node = troupe.node(ALL.get(i % 3));
             if (i % 10 == 9) {
                 node.strong(
                         new StrongRequest(

@@ -87,7 +87,6 @@ final class ReplicatedCommit {
         pass(TIMEOUT_MILLIS);
         for (Key key : Workload.KEYS) {
             troupe.node("n2")
-                    .strongKeys()
                     .strong(
                             new StrongRequest(key, null, null, TIMEOUT_MILLIS * VirtualTime.MILLI),
                             outcome -> fates.add(fateOf(outcome)));
@@ -111,7 +110,6 @@ final class ReplicatedCommit {
                         .map(key -> new Part(key, Condition.Always.ALWAYS, value))
                         .toList();
         troupe.node(node)
-                .strongKeys()
                 .transact(
                         new TransactionRequest(id, parts, null, TIMEOUT_MILLIS * VirtualTime.MILLI),
                         outcome ->
