@@ -6,18 +6,18 @@ import coterie.consensus.Snapshot;
 import coterie.replication.agreed.Address;
 import coterie.replication.agreed.AgreedCodec;
 import coterie.replication.agreed.AgreedState;
-import coterie.replication.agreed.Command;
 import coterie.replication.agreed.HostPort;
 import coterie.replication.cluster.Agreement;
 import coterie.replication.cluster.AgreementListener;
-import coterie.replication.cluster.Decision;
 import coterie.replication.cluster.DiskRegistration;
 import coterie.replication.cluster.DiskRegistry;
+import coterie.replication.cluster.StartupProposals;
 import coterie.replication.paxos.PaxosLog;
 import coterie.replication.vertx.PeerStatus;
 import coterie.replication.vertx.PeerTransport;
 import coterie.replication.vertx.ShardLoop;
 import coterie.ring.ClusterId;
+import coterie.ring.Member;
 import coterie.ring.MemberState;
 import coterie.ring.NodeId;
 import coterie.storage.codec.MalformedException;
@@ -28,6 +28,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -36,6 +37,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,12 +49,9 @@ import org.slf4j.LoggerFactory;
 final class AgreementParts implements AgreementListener {
 
     private static final Logger LOG = LoggerFactory.getLogger(AgreementParts.class);
-    private static final Duration RELOCATE_PATIENCE = Duration.ofSeconds(20);
 
     /** How long whoever has left is let in: longer than it takes to end its requests. */
     private static final Duration LAST_PATIENCE = HttpSide.ANSWER_PATIENCE.plusSeconds(5);
-
-    private static final Duration RELOCATE_PAUSE = Duration.ofSeconds(1);
 
     private final NodeId self;
     private final Address own;
@@ -65,11 +64,9 @@ final class AgreementParts implements AgreementListener {
     private final SortedMap<NodeId, HostPort> known = new TreeMap<>();
     private final SortedMap<NodeId, HostPort> leavers = new TreeMap<>();
     private SortedMap<NodeId, MemberState> before = Collections.emptySortedMap();
-    private final boolean isFounder;
     private final Storage storage;
     private final boolean holdsUpgrade;
-    private final FounderZone zone;
-    private boolean isRelocating;
+    private final String zone;
 
     AgreementParts(
             Identity identity,
@@ -100,8 +97,7 @@ final class AgreementParts implements AgreementListener {
         this.loop = transport.shards().getFirst();
         this.file = new AgreementFile(storage.agreement(), found, loop.mailbox());
         this.agreement = new Agreement(self, found.state(), this::save, loop.environment(), this);
-        this.isFounder = found.founders().containsKey(self);
-        this.zone = new FounderZone(self, identity.zone(), agreement, loop);
+        this.zone = found.founders().containsKey(self) ? identity.zone() : Member.DEFAULT_ZONE;
         try {
             label(state());
         } catch (IOException e) {
@@ -154,7 +150,7 @@ final class AgreementParts implements AgreementListener {
                 agreement,
                 loop.environment(),
                 copies,
-                () -> !holdsUpgrade && transport.peers().stream().allMatch(PeerStatus::knowsDisks));
+                () -> allPeers(PeerStatus::knowsDisks));
     }
 
     /** What is agreed on, as far as this node knows. */
@@ -168,11 +164,18 @@ final class AgreementParts implements AgreementListener {
 
     /** Begins to see to its own addresses, and a founder to its zone. */
     void start() {
-        loop.mailbox().post(this::relocate);
-        loop.mailbox().post(this::identify);
-        if (isFounder) {
-            loop.mailbox().post(zone::settle);
-        }
+        StartupProposals proposals = new StartupProposals(self, agreement, loop.environment());
+        ClusterId id = new ClusterId(HexFormat.of().toHexDigits(new SecureRandom().nextLong()));
+        loop.mailbox()
+                .post(() -> {
+                    proposals.address(own);
+                    proposals.clusterId(id, () -> allPeers(PeerStatus::knowsOwnIds));
+                    proposals.zone(zone);
+                });
+    }
+
+    private boolean allPeers(Predicate<PeerStatus> supports) {
+        return !holdsUpgrade && transport.peers().stream().allMatch(supports);
     }
 
     void abandon() {
@@ -223,55 +226,10 @@ final class AgreementParts implements AgreementListener {
         followMembers(state());
     }
 
-    /** Has its addresses agreed on if others stand there, and tries until that is done. */
-    private void relocate() {
-        Address agreed = state().addresses().get(self);
-        if (agreed != null && !agreed.equals(own) && !isRelocating) {
-            isRelocating = true;
-            agreement.propose(
-                    new Command.Relocate(self, own), RELOCATE_PATIENCE.toNanos(), this::relocated);
-        }
-    }
-
-    private void relocated(Decision decision) {
-        isRelocating = false;
-        if (!(decision instanceof Decision.Rejected)) {
-            loop.environment().after(RELOCATE_PAUSE.toNanos(), this::relocate);
-        }
-    }
-
-    /**
-     * Founders know each other by the list that they were given, which another cluster may have
-     * been given, too. So the one that leads has them agree on an id that is the cluster's own, as
-     * soon as none of them runs a program that would not understand it.
-     */
-    private void identify() {
-        if (state().id() != null) {
-            return;
-        }
-        if (!holdsUpgrade
-                && self.equals(agreement.view().leader())
-                && transport.peers().stream().allMatch(PeerStatus::knowsOwnIds)) {
-            long random = new SecureRandom().nextLong();
-            ClusterId id = new ClusterId(String.format(Locale.ROOT, "%016x", random));
-            agreement.propose(
-                    new Command.Identify(id), RELOCATE_PATIENCE.toNanos(), _ -> identifyLater());
-        } else {
-            identifyLater();
-        }
-    }
-
-    private void identifyLater() {
-        loop.environment().after(RELOCATE_PAUSE.toNanos(), this::identify);
-    }
-
     @Override
     public boolean allSupportNewestFormat(List<NodeId> dead) {
-        return !holdsUpgrade
-                && transport.peers().stream()
-                        .allMatch(peer ->
-                                peer.knowsNewestFormat()
-                                        || (dead.contains(peer.id()) && !peer.connected()));
+        return allPeers(peer ->
+                peer.knowsNewestFormat() || (dead.contains(peer.id()) && !peer.connected()));
     }
 
     @Override

@@ -1,9 +1,11 @@
 package coterie.replication.cluster;
 
 import coterie.consensus.Snapshot;
+import coterie.replication.agreed.Address;
 import coterie.replication.agreed.AgreedCodec;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.agreed.Command;
+import coterie.replication.agreed.HostPort;
 import coterie.replication.message.Consensus;
 import coterie.replication.message.LeaseGrant;
 import coterie.replication.message.Message;
@@ -27,6 +29,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -87,7 +90,9 @@ final class Rehearsal {
             nodes.add(new NodeId("n" + i));
         }
         AgreedState founding =
-                AgreedState.founding(Ring.founding(nodes.stream().map(Member::of).toList(), 16));
+                AgreedState.founding(
+                        Ring.founding(nodes.stream().map(Member::of).toList(), 16),
+                        Map.of(nodes.getLast(), new Address(new HostPort("old", 9101), null)));
         epochs.add(founding.membership());
         for (NodeId node : nodes) {
             disks.put(

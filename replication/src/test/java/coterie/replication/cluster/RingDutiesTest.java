@@ -4,9 +4,12 @@ import static coterie.replication.cluster.Rehearsal.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import coterie.replication.agreed.Address;
 import coterie.replication.agreed.AgreedLease;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.agreed.Command;
+import coterie.replication.agreed.HostPort;
+import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.MemberState;
@@ -502,5 +505,30 @@ class RingDutiesTest {
     @Test
     void seatsThatDoNotMoveAreDetected() {
         assertThat(survivesTheLossOfTheFirstZone(true)).isFalse();
+    }
+
+    @Test
+    void startingNodesProposeTheirAddressesZonesAndOneClusterIdUntilAgreed() {
+        Rehearsal rehearsal = settled(25, 3);
+        Address address = new Address(new HostPort("moved", 9101), null);
+        rehearsal.cutOff.add(N3);
+        rehearsal.lives.forEach((node, life) -> {
+            var proposals = new StartupProposals(node, life.agreement, life);
+            proposals.zone("zone-" + node);
+            proposals.clusterId(ClusterId.of(List.of(node), 1), () -> rehearsal.cutOff.isEmpty());
+        });
+        new StartupProposals(N3, rehearsal.life(N3).agreement, rehearsal.life(N3)).address(address);
+        rehearsal.run(60 * SECOND);
+        assertThat(rehearsal.life(N1).agreement.state().id()).isNull();
+
+        rehearsal.cutOff.clear();
+        rehearsal.run(120 * SECOND);
+
+        AgreedState state = rehearsal.life(N1).agreement.state();
+        assertThat(state.id()).isNotNull();
+        assertThat(state.addresses()).containsEntry(N3, address);
+        assertThat(state.membership().ring().members())
+                .extracting(Member::zone)
+                .containsExactly("zone-n1", "zone-n2", "zone-n3");
     }
 }
