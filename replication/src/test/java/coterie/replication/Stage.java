@@ -170,7 +170,11 @@ public final class Stage {
                         StorageEngine.class.getClassLoader(),
                         new Class<?>[] {StorageEngine.class},
                         (_, method, arguments) -> {
-                            if (heard.test(method.getName())) {
+                            boolean isScan = method.getName().equals("scan");
+                            if (heard.test(
+                                    isScan
+                                            ? arguments[0].getClass().getSimpleName()
+                                            : method.getName())) {
                                 return method.invoke(engine, arguments);
                             }
                             Consumer<?> asker = (Consumer<?>) arguments[arguments.length - 1];
@@ -218,7 +222,8 @@ public final class Stage {
     }
 
     /**
-     * From now on the engine of n1 has too much to do for calls of a name for which this is false.
+     * From now on the engine of n1 has too much to do for the methods and kinds of scan for which
+     * this is false.
      */
     public void engineHears(Predicate<String> names) {
         heard = names;

@@ -217,7 +217,7 @@ class RepairLimitsTest {
         List<Long> triedAtSecond = new ArrayList<>();
         long beganMillis = stage.wallMillis();
         stage.engineHears(name -> {
-            if (name.equals("hints")) {
+            if (name.equals("HintScan")) {
                 triedAtSecond.add((stage.wallMillis() - beganMillis) / 1_000);
             }
             return true;

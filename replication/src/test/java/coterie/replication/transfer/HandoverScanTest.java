@@ -30,7 +30,7 @@ class HandoverScanTest {
                 .update(key, new Merge(new SharedRecord(Stage.written(1), 1), false), _ -> {});
         stage.pass(20);
         List<Boolean> nothingLeft = new ArrayList<>();
-        stage.engineHears(name -> !name.equals("scan"));
+        stage.engineHears(name -> !name.equals("Scan"));
         Handover handover =
                 new Handover(
                         stage.one().context(),
