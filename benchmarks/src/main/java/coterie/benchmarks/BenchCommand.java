@@ -1,18 +1,18 @@
 package coterie.benchmarks;
 
 import coterie.benchmarks.growth.GrowthCommand;
-import coterie.benchmarks.load.BareProcess;
+import coterie.benchmarks.harness.BenchmarkCommand;
+import coterie.benchmarks.harness.Progress;
+import coterie.benchmarks.harness.TableOptions;
 import coterie.benchmarks.load.Bench;
 import coterie.benchmarks.load.ClusterOptions;
 import coterie.benchmarks.load.Contexts;
-import coterie.benchmarks.load.DevProcess;
 import coterie.benchmarks.load.JvmFlags;
-import coterie.benchmarks.load.LoadTable;
+import coterie.benchmarks.load.LoadReport;
 import coterie.benchmarks.load.Plan;
 import coterie.benchmarks.load.PlanOptions;
-import coterie.benchmarks.load.Progress;
+import coterie.benchmarks.load.ProcessCluster;
 import coterie.benchmarks.load.RepairCommand;
-import coterie.benchmarks.load.Report;
 import coterie.benchmarks.load.RunResult;
 import coterie.benchmarks.load.Subject;
 import coterie.benchmarks.load.Variant;
@@ -22,7 +22,6 @@ import coterie.benchmarks.outside.PeersCommand;
 import coterie.benchmarks.parts.PartsCommand;
 import coterie.benchmarks.prices.PricesCommand;
 import coterie.benchmarks.prices.StalenessCommand;
-import coterie.benchmarks.prices.TableOptions;
 import coterie.benchmarks.repair.ExchangeCommand;
 import coterie.benchmarks.repair.UpkeepCommand;
 import coterie.benchmarks.report.ReportCommand;
@@ -30,21 +29,13 @@ import coterie.benchmarks.simulation.ProtocolsCommand;
 import coterie.cli.Subcommand;
 import coterie.cli.ToolCommands;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code ./coterie bench}. */
 @Command(
@@ -72,11 +63,9 @@ import picocli.CommandLine.Spec;
                     + " µs' that of the load generator."
         },
         footer = "coterie bench --dev --seconds 5")
-public final class BenchCommand implements Subcommand {
+public final class BenchCommand extends BenchmarkCommand implements Subcommand {
     /** As many as {@code --url} names by default. */
     private static final int DEV_NODES = 3;
-
-    @Spec private @Nullable CommandSpec spec;
 
     @Mixin private final ClusterOptions clusterOptions = new ClusterOptions();
 
@@ -137,51 +126,37 @@ public final class BenchCommand implements Subcommand {
             names = "--format",
             defaultValue = "table",
             description = "${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
-    private Report.Format format = Report.Format.table;
+    private LoadReport.Format format = LoadReport.Format.table;
 
     /** Made by the command line. */
     public BenchCommand() {}
 
     @Override
-    public Integer call() throws InterruptedException {
-        CommandSpec command = Objects.requireNonNull(spec);
-        PrintWriter err = command.commandLine().getErr();
-        Progress progress = new Progress(err);
+    protected int run() throws InterruptedException {
+        Progress progress = new Progress(err());
         try {
             Plan plan = planOptions.plan();
             List<RunResult> results = dev ? ofItsOwn(plan, progress) : measure(plan, progress);
             if (results.isEmpty()) {
                 return 1;
             }
+            LoadReport report = new LoadReport(plan, results);
             if (tables.areWritten()) {
-                LoadTable table = new LoadTable(plan, results);
-                tables.write(name, command, table::markdown, table::csv, table.charts());
+                tables.write(name, report::markdown, report::csv, report.charts());
             } else {
-                format.report().print(plan, results, command.commandLine().getOut());
+                report.print(format, out());
             }
             return 0;
-        } catch (IllegalArgumentException e) {
-            throw new ParameterException(command.commandLine(), e.getMessage(), e);
         } catch (IOException e) {
-            err.println("unreachable: " + e.getMessage());
-            return 1;
+            return fail("unreachable: " + e.getMessage());
         }
     }
 
     private List<RunResult> ofItsOwn(Plan plan, Progress progress)
             throws IOException, InterruptedException {
-        Path folder = Files.createTempDirectory("coterie-bench-");
-        try (DevProcess _ =
-                DevProcess.start(
-                        launcher,
-                        DEV_NODES,
-                        ClusterOptions.FIRST_PORT,
-                        folder,
-                        List.of(),
-                        List.of())) {
+        try (ProcessCluster cluster = new ProcessCluster(launcher)) {
+            cluster.startDev(DEV_NODES, ClusterOptions.FIRST_PORT, List.of(), List.of());
             return measure(plan, progress);
-        } finally {
-            DevProcess.delete(folder);
         }
     }
 
@@ -205,7 +180,7 @@ public final class BenchCommand implements Subcommand {
                 }
             }
         }
-        try (BareProcess bareServer = bare || bareOnly ? startBare(plan, trials) : null) {
+        try (ProcessCluster bareServer = bare || bareOnly ? startBare(plan, trials) : null) {
             if (bareServer != null) {
                 trials.addFirst(
                         new Bench.Trial(
@@ -216,10 +191,11 @@ public final class BenchCommand implements Subcommand {
     }
 
     /** Under the flags of a node that is measured, so far as one is known. */
-    private BareProcess startBare(Plan plan, List<Bench.Trial> trials) throws IOException {
+    private ProcessCluster startBare(Plan plan, List<Bench.Trial> trials) throws IOException {
         List<Long> nodes =
                 trials.isEmpty() ? List.of() : trials.getFirst().subject().processes().pids();
-        return BareProcess.start(plan.valueBytes(), bareEventLoops, JvmFlags.ofFirst(nodes));
+        return new ProcessCluster()
+                .startBare(plan.valueBytes(), bareEventLoops, JvmFlags.ofFirst(nodes));
     }
 
     private static Contexts contexts(Plan plan) {

@@ -1,13 +1,15 @@
 package coterie.benchmarks.growth;
 
+import static coterie.benchmarks.harness.Formats.format;
+
+import coterie.benchmarks.harness.Progress;
+import coterie.benchmarks.harness.Runs;
 import coterie.benchmarks.load.RunResult;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 
 /**
@@ -21,7 +23,7 @@ final class Growth {
 
     private final Extent extent;
     private final List<String> launcher;
-    private final PrintWriter progress;
+    private final Progress progress;
 
     /**
      * How much is measured.
@@ -41,28 +43,28 @@ final class Growth {
      */
     record Case(Point point, Request request) {}
 
-    Growth(Extent extent, List<String> launcher, PrintWriter progress) {
+    Growth(Extent extent, List<String> launcher, Progress progress) {
         this.extent = extent;
         this.launcher = launcher;
         this.progress = progress;
     }
 
     /** Measures all points of an axis; they come in the order given. */
-    Map<Case, Cost> measure(Axis axis, List<Integer> values)
+    Map<Case, Runs<RunResult>> measure(Axis axis, List<Integer> values)
             throws IOException, InterruptedException {
         List<Point> points = values.stream().map(axis::at).toList();
-        List<StandingNodes> standing = new ArrayList<>();
-        Map<Point, StandingNodes> nodesOf = new LinkedHashMap<>();
+        List<LoadedCluster> standing = new ArrayList<>();
+        Map<Point, LoadedCluster> nodesOf = new LinkedHashMap<>();
         try {
             for (List<Point> together : axis.apart() ? each(points) : List.of(points)) {
-                StandingNodes nodes = new StandingNodes(together.getFirst().nodes(), launcher);
+                LoadedCluster nodes = new LoadedCluster(together.getFirst().nodes(), launcher);
                 standing.add(nodes);
                 nodes.load(together, progress);
                 together.forEach(point -> nodesOf.put(point, nodes));
             }
             return measure(axis, nodesOf);
         } finally {
-            standing.forEach(StandingNodes::close);
+            standing.forEach(LoadedCluster::close);
         }
     }
 
@@ -70,32 +72,29 @@ final class Growth {
         return points.stream().map(List::of).toList();
     }
 
-    private Map<Case, Cost> measure(Axis axis, Map<Point, StandingNodes> nodesOf)
+    private Map<Case, Runs<RunResult>> measure(Axis axis, Map<Point, LoadedCluster> nodesOf)
             throws InterruptedException {
-        Map<Case, List<RunResult>> runs = new LinkedHashMap<>();
+        Map<Case, Runs<RunResult>> runs = new LinkedHashMap<>();
         for (int run = 1; run <= extent.runs(); run++) {
-            progress.printf(Locale.ROOT, "%s: run %d of %d%n", axis.label(), run, extent.runs());
-            progress.flush();
+            progress.line(format("%s: run %d of %d", axis.label(), run, extent.runs()));
             Duration warmup =
                     run == 1 ? extent.warmup().multipliedBy(FIRST_WARMUP_FACTOR) : extent.warmup();
-            for (Map.Entry<Point, StandingNodes> entry : nodesOf.entrySet()) {
+            for (Map.Entry<Point, LoadedCluster> entry : nodesOf.entrySet()) {
                 Point point = entry.getKey();
                 for (Request request : Request.values()) {
-                    runs.computeIfAbsent(new Case(point, request), _ -> new ArrayList<>())
-                            .add(
-                                    entry.getValue()
-                                            .measure(
-                                                    point,
-                                                    request,
-                                                    clients(point),
-                                                    warmup,
-                                                    extent.measured()));
+                    RunResult result =
+                            entry.getValue()
+                                    .measure(
+                                            point,
+                                            request,
+                                            clients(point),
+                                            warmup,
+                                            extent.measured());
+                    runs.computeIfAbsent(new Case(point, request), _ -> new Runs<>()).add(result);
                 }
             }
         }
-        Map<Case, Cost> costs = new LinkedHashMap<>();
-        runs.forEach((one, results) -> costs.put(one, Cost.of(one.request(), results)));
-        return costs;
+        return runs;
     }
 
     /** As many for each node, so that as much of a node's work is done together. */

@@ -1,8 +1,9 @@
 package coterie.benchmarks.growth;
 
 import coterie.benchmarks.charts.LineChart;
-import coterie.benchmarks.charts.Reading;
 import coterie.benchmarks.charts.Series;
+import coterie.benchmarks.harness.Runs;
+import coterie.benchmarks.load.RunResult;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -14,7 +15,7 @@ final class GrowthCharts {
     private GrowthCharts() {}
 
     /** One for each axis that was measured, by its name. */
-    static Map<String, LineChart> of(Map<Growth.Case, Cost> costs) {
+    static Map<String, LineChart> of(Map<Growth.Case, Runs<RunResult>> costs) {
         Map<String, LineChart> charts = new LinkedHashMap<>();
         for (Axis axis : Axis.values()) {
             List<Series> series = new ArrayList<>();
@@ -24,7 +25,8 @@ final class GrowthCharts {
                     if (one.point().axis() == axis && one.request() == request) {
                         points.add(
                                 new coterie.benchmarks.charts.Point(
-                                        one.point().value(), reading(cost)));
+                                        one.point().value(),
+                                        cost.reading(RunResult::serverMicros)));
                     }
                 });
                 series.add(new Series(request.label(), points));
@@ -42,12 +44,5 @@ final class GrowthCharts {
                 coterie.benchmarks.charts.Axis.logarithmic(axis.unit()),
                 coterie.benchmarks.charts.Axis.logarithmic("CPU time of all nodes, µs"),
                 series);
-    }
-
-    private static Reading reading(Cost cost) {
-        return new Reading(
-                cost.median(Cost.Run::serverMicros),
-                cost.least(Cost.Run::serverMicros),
-                cost.greatest(Cost.Run::serverMicros));
     }
 }

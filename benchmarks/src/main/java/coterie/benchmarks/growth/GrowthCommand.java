@@ -1,23 +1,21 @@
 package coterie.benchmarks.growth;
 
-import coterie.benchmarks.prices.TableOptions;
+import coterie.benchmarks.harness.BenchmarkCommand;
+import coterie.benchmarks.harness.LauncherOption;
+import coterie.benchmarks.harness.Progress;
+import coterie.benchmarks.harness.Runs;
+import coterie.benchmarks.harness.TableOptions;
+import coterie.benchmarks.load.RunResult;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code ./coterie bench growth}. */
 @Command(
@@ -32,11 +30,8 @@ import picocli.CommandLine.Spec;
                     + " values grow. Each request goes to a replica of its key."
         },
         footer = "coterie bench growth --only keys --short")
-public final class GrowthCommand implements Callable<Integer> {
-    private static final double MILLIS_PER_SECOND = 1e3;
+public final class GrowthCommand extends BenchmarkCommand {
     private static final double WARMUP_SHARE = 0.4;
-
-    @Spec private @Nullable CommandSpec spec;
 
     @Option(names = "--short", description = "Measure fewer points, for 0.5 s each.")
     private boolean isShort;
@@ -77,13 +72,7 @@ public final class GrowthCommand implements Callable<Integer> {
                             + " ${DEFAULT-VALUE}.")
     private int clients;
 
-    @Option(
-            names = "--launcher",
-            split = ",",
-            paramLabel = "WORD",
-            defaultValue = "./coterie",
-            description = "The command that runs Coterie, with commas between its words.")
-    private List<String> launcher = List.of();
+    @Mixin private final LauncherOption launcher = new LauncherOption();
 
     @Mixin private final TableOptions tables = new TableOptions();
 
@@ -91,38 +80,27 @@ public final class GrowthCommand implements Callable<Integer> {
     public GrowthCommand() {}
 
     @Override
-    public Integer call() throws IOException, InterruptedException {
-        CommandSpec command = Objects.requireNonNull(spec);
-        PrintWriter err = command.commandLine().getErr();
-        try {
-            Map<Growth.Case, Cost> costs = new LinkedHashMap<>();
-            List<String> failed = measure(new Growth(extent(), launcher, err), costs, err);
-            if (costs.isEmpty()) {
-                return 1;
-            }
-            GrowthTable table = new GrowthTable(costs, failed);
-            tables.write("growth", command, table::markdown, table::csv, GrowthCharts.of(costs));
-            return failed.isEmpty() ? 0 : 1;
-        } catch (IllegalArgumentException e) {
-            throw new ParameterException(command.commandLine(), e.getMessage(), e);
-        }
-    }
-
-    /** Goes on with the next axis where a cluster of one fails, and says what is missing. */
-    private List<String> measure(Growth growth, Map<Growth.Case, Cost> costs, PrintWriter err)
-            throws InterruptedException {
+    protected int run() throws IOException, InterruptedException {
+        Progress progress = new Progress(err());
+        Growth growth = new Growth(extent(), launcher.words(), progress);
+        Map<Growth.Case, Runs<RunResult>> costs = new LinkedHashMap<>();
         List<String> failed = new ArrayList<>();
         for (Axis axis : axes()) {
             try {
                 costs.putAll(
                         growth.measure(axis, values.isEmpty() ? axis.values(isShort) : values));
             } catch (IOException e) {
-                err.printf("%s: the cluster failed: %s%n", axis.label(), e.getMessage());
-                err.flush();
+                // The other axes are still measured, and the table says which are missing.
+                progress.line(axis.label() + ": the cluster failed: " + e.getMessage());
                 failed.add(axis.label());
             }
         }
-        return failed;
+        if (costs.isEmpty()) {
+            return 1;
+        }
+        GrowthTable table = new GrowthTable(costs, failed);
+        tables.write("growth", table::markdown, table::csv, GrowthCharts.of(costs));
+        return failed.isEmpty() ? 0 : 1;
     }
 
     private Growth.Extent extent() {
@@ -154,9 +132,5 @@ public final class GrowthCommand implements Callable<Integer> {
                     "--only '" + label + "' is not one of keys, siblings, bytes, nodes, partitions",
                     e);
         }
-    }
-
-    private static Duration duration(double seconds) {
-        return Duration.ofMillis(Math.round(seconds * MILLIS_PER_SECOND));
     }
 }

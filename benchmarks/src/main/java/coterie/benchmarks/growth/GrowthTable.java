@@ -1,23 +1,30 @@
 package coterie.benchmarks.growth;
 
+import static coterie.benchmarks.harness.Formats.format;
+
+import coterie.benchmarks.growth.Growth.Case;
+import coterie.benchmarks.harness.Runs;
+import coterie.benchmarks.harness.Table;
+import coterie.benchmarks.load.Operation;
+import coterie.benchmarks.load.RunResult;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import java.util.function.Function;
 
 /** The costs as tables, one for each axis. */
 final class GrowthTable {
-    private static final double PERCENT = 100;
 
-    private final Map<Growth.Case, Cost> costs;
+    private final Map<Case, Runs<RunResult>> costs;
     private final List<String> failed;
 
     /**
      * @param costs in the order in which they are to stand
      * @param failed axes that could not be measured
      */
-    GrowthTable(Map<Growth.Case, Cost> costs, List<String> failed) {
+    GrowthTable(Map<Case, Runs<RunResult>> costs, List<String> failed) {
         this.costs = costs;
         this.failed = failed;
     }
@@ -26,7 +33,7 @@ final class GrowthTable {
         for (Axis axis : Axis.values()) {
             List<Point> points =
                     costs.keySet().stream()
-                            .map(Growth.Case::point)
+                            .map(Case::point)
                             .filter(point -> point.axis() == axis)
                             .distinct()
                             .toList();
@@ -37,7 +44,7 @@ final class GrowthTable {
         if (!failed.isEmpty()) {
             out.printf("%nNot measured, since a cluster failed: %s.%n", String.join(", ", failed));
         }
-        long failures = costs.values().stream().mapToLong(Cost::failures).sum();
+        long failures = costs.values().stream().mapToLong(GrowthTable::failures).sum();
         if (failures > 0) {
             out.printf(Locale.ROOT, "%n%,d requests failed; the CSV says which.%n", failures);
         }
@@ -45,88 +52,89 @@ final class GrowthTable {
     }
 
     private void markdown(Axis axis, List<Point> points, PrintWriter out) {
-        out.printf("%n### %s%n%n| %s | bytes read |", axis.title(), axis.unit());
-        for (Request request : Request.values()) {
-            out.printf(" %s: server µs | × | spread | p50, p99 ms | per second |", request.label());
-        }
-        out.print("\n| --- | --- |");
-        out.println(" --- | --- | --- | --- | --- |".repeat(Request.values().length));
+
         Point reference =
                 points.stream()
                         .filter(point -> point.value() == axis.reference())
                         .findFirst()
                         .orElse(points.getFirst());
-        for (Point point : points) {
-            Cost read = costs.get(new Growth.Case(point, Request.READ_QUORUM));
-            out.printf(
-                    Locale.ROOT,
-                    "| %,d | %,.0f |",
-                    point.value(),
-                    read == null ? 0 : read.median(Cost.Run::bodyBytes));
-            for (Request request : Request.values()) {
-                out.printf(" %s |", cells(point, reference, request));
-            }
-            out.println();
+        Table<Point> table =
+                new Table<Point>()
+                        .column(axis.unit(), "%,d", Point::value)
+                        .column(
+                                "bytes read",
+                                "%,.0f",
+                                point -> bytesRead(new Case(point, Request.READ_QUORUM)));
+        for (Request request : Request.values()) {
+            Function<Point, Case> at = point -> new Case(point, request);
+            double base = micros(at.apply(reference));
+            table.column(request.label() + ": server µs", "%.1f", at.andThen(this::micros))
+                    .column("×", "%.2f", at.andThen(one -> micros(one) / base))
+                    .column("spread", at.andThen(this::spread))
+                    .column("p50, p99 ms", at.andThen(this::latencies))
+                    .column("per second", "%,.0f", at.andThen(this::perSecond));
         }
+        out.printf("%n### %s%n%n", axis.title());
+        table.markdown(points, out);
     }
 
-    private String cells(Point point, Point reference, Request request) {
-        Cost cost = costs.get(new Growth.Case(point, request));
-        if (cost == null) {
-            return " | | | | ";
-        }
-        return String.format(
-                Locale.ROOT,
-                "%.1f | %.2f | %s | %.2f, %.2f | %,.0f",
-                cost.median(Cost.Run::serverMicros),
-                ratio(cost, costs.get(new Growth.Case(reference, request))),
-                spread(cost),
-                cost.median(Cost.Run::p50),
-                cost.median(Cost.Run::p99),
-                cost.median(Cost.Run::perSecond));
-    }
-
-    /** None where no request of a run succeeded, so that each cost more than can be said. */
-    private static String spread(Cost cost) {
-        double spread = cost.spread(Cost.Run::serverMicros);
-        return Double.isFinite(spread)
-                ? String.format(Locale.ROOT, "%.0f %%", PERCENT * spread)
-                : "–";
-    }
-
-    private static double ratio(Cost cost, @Nullable Cost reference) {
-        return reference == null
-                ? Double.NaN
-                : cost.median(Cost.Run::serverMicros) / reference.median(Cost.Run::serverMicros);
-    }
-
-    /** A line for each point and request. */
+    /** Prints a line for each point and request. */
     void csv(PrintWriter out) {
-        out.println(
-                "axis,value,nodes,partitions,keys,siblings,value_bytes,request,runs,server_us,spread,"
-                        + "per_second,p50_ms,p99_ms,bytes_read,failures");
-        costs.forEach((one, cost) -> {
-            Point point = one.point();
-            out.printf(
-                    Locale.ROOT,
-                    "%s,%d,%d,%d,%d,%d,%d,%s,%d,%.2f,%.4f,%.1f,%.4f,%.4f,%.1f,%d%n",
-                    point.axis().label(),
-                    point.value(),
-                    point.nodes().count(),
-                    point.nodes().partitions(),
-                    point.contents().keys(),
-                    point.contents().siblings(),
-                    point.contents().valueBytes(),
-                    one.request().label().replace(", ", " "),
-                    cost.runs().size(),
-                    cost.median(Cost.Run::serverMicros),
-                    cost.spread(Cost.Run::serverMicros),
-                    cost.median(Cost.Run::perSecond),
-                    cost.median(Cost.Run::p50),
-                    cost.median(Cost.Run::p99),
-                    cost.median(Cost.Run::bodyBytes),
-                    cost.failures());
-        });
-        out.flush();
+        new Table<Case>()
+                .column("axis", one -> one.point().axis().label())
+                .column("value", one -> one.point().value())
+                .column("nodes", one -> one.point().nodes().count())
+                .column("partitions", one -> one.point().nodes().partitions())
+                .column("keys", one -> one.point().contents().keys())
+                .column("siblings", one -> one.point().contents().siblings())
+                .column("value_bytes", one -> one.point().contents().valueBytes())
+                .column("request", one -> one.request().label().replace(", ", " "))
+                .column("runs", one -> runs(one).results().size())
+                .column("server_us", "%.2f", this::micros)
+                .column("spread", "%.4f", one -> runs(one).spread(RunResult::serverMicros))
+                .column("per_second", "%.1f", this::perSecond)
+                .column("p50_ms", "%.4f", one -> millis(one, 50))
+                .column("p99_ms", "%.4f", one -> millis(one, 99))
+                .column("bytes_read", "%.1f", this::bytesRead)
+                .column("failures", one -> failures(runs(one)))
+                .csv(costs.keySet(), out);
+    }
+
+    private Runs<RunResult> runs(Case one) {
+        return Objects.requireNonNull(costs.get(one));
+    }
+
+    private double micros(Case one) {
+        return runs(one).median(RunResult::serverMicros);
+    }
+
+    /** A run in which no request succeeded has no cost per request, and so there is no spread. */
+    private String spread(Case one) {
+        double spread = runs(one).spread(RunResult::serverMicros);
+        return Double.isFinite(spread) ? format("%.0f %%", 100 * spread) : "–";
+    }
+
+    private double perSecond(Case one) {
+        return runs(one).median(RunResult::throughput);
+    }
+
+    private String latencies(Case one) {
+        return format("%.2f, %.2f", millis(one, 50), millis(one, 99));
+    }
+
+    private double millis(Case one, double percent) {
+        return runs(one).median(run -> run.millis(one.request().kind(), percent));
+    }
+
+    /** The mean size of a read's response body. */
+    private double bytesRead(Case one) {
+        return runs(one)
+                .median(run ->
+                        (double) run.tally().bytesRead()
+                                / Math.max(1, run.operations(Operation.Kind.READ)));
+    }
+
+    private static long failures(Runs<RunResult> runs) {
+        return runs.sum(run -> run.tally().failed());
     }
 }

@@ -1,6 +1,7 @@
 package coterie.benchmarks.growth;
 
 import coterie.benchmarks.load.Answer;
+import coterie.benchmarks.load.Loading;
 import coterie.benchmarks.load.LoadingOrder;
 import coterie.benchmarks.load.Operation;
 import coterie.benchmarks.load.Workload;
@@ -20,9 +21,6 @@ final class Keyspace {
      * So many keys are written at most, evenly chosen from all, so that their contexts can be kept.
      */
     static final int MAX_WRITTEN = 100_000;
-
-    /** How often a key is tried before it is given up. */
-    static final int MAX_ATTEMPTS = 20;
 
     /** A page holds about ten small values, so hardly one of them is left out. */
     private static final int WALK_STRIDE = 3;
@@ -73,12 +71,12 @@ final class Keyspace {
 
             @Override
             public void answered(Operation operation, Answer answer) {
-                remember(operation.key(), answer);
+                remember(answer, operation.key());
             }
         };
     }
 
-    private void remember(int key, Answer answer) {
+    private void remember(Answer answer, int key) {
         if (key % stride == 0 && key / stride < contexts.length && answer.context() != null) {
             contexts[key / stride] = answer.context();
         }
@@ -110,77 +108,7 @@ final class Keyspace {
     }
 
     /** Gives every key of an empty bucket its siblings; the clients share it. */
-    final class Loading {
-        private final LoadingOrder order;
-        private final AtomicInteger nextPlace = new AtomicInteger();
-        private final AtomicInteger loaded = new AtomicInteger();
-        private final AtomicInteger givenUp = new AtomicInteger();
-
-        Loading(LoadingOrder order) {
-            this.order = order;
-        }
-
-        int loaded() {
-            return loaded.get();
-        }
-
-        int givenUp() {
-            return givenUp.get();
-        }
-
-        /** What one client does. */
-        Workload share() {
-            return new Share();
-        }
-
-        private final class Share implements Workload {
-            private @Nullable Operation pending;
-            private int siblings;
-            private int attempts;
-
-            @Override
-            public @Nullable Operation next() {
-                if (pending == null) {
-                    int place = nextPlace.getAndIncrement();
-                    if (place < order.keys()) {
-                        pending = Operation.write(order.at(place), null);
-                        siblings = 0;
-                        attempts = 0;
-                    }
-                }
-                return pending;
-            }
-
-            @Override
-            public void answered(Operation operation, Answer answer) {
-                boolean write = operation.kind() == Operation.Kind.WRITE;
-                if (!answer.ok() && (write || !answer.absent())) {
-                    failed(operation);
-                } else if (!write) {
-                    // Whatever became of the writes that failed, this one replaces it.
-                    siblings = 0;
-                    pending = Operation.write(operation.key(), answer.context());
-                } else {
-                    siblings++;
-                    boolean done = siblings == contents.siblings();
-                    pending = done ? null : Operation.write(operation.key(), null);
-                    if (done) {
-                        remember(operation.key(), answer);
-                        loaded.incrementAndGet();
-                    }
-                }
-            }
-
-            @Override
-            public void failed(Operation operation) {
-                attempts++;
-                if (attempts < MAX_ATTEMPTS) {
-                    pending = Operation.read(operation.key());
-                } else {
-                    givenUp.incrementAndGet();
-                    pending = null;
-                }
-            }
-        }
+    Loading loading(LoadingOrder order) {
+        return Loading.ofSiblings(order, contents.siblings(), this::remember);
     }
 }

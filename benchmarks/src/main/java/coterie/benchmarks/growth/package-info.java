@@ -4,7 +4,7 @@
  *
  * <p>Read {@link coterie.benchmarks.growth.Axis} and {@link coterie.benchmarks.growth.Point} first,
  * then {@link coterie.benchmarks.growth.Keyspace} for what is stored and asked, {@link
- * coterie.benchmarks.growth.StandingNodes} for what is asked, and {@link
+ * coterie.benchmarks.growth.LoadedCluster} for what is asked, and {@link
  * coterie.benchmarks.growth.Growth} for how often.
  *
  * <p>It must not know how a node works: it starts some, asks them over HTTP as {@link

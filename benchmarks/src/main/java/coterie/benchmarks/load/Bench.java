@@ -1,5 +1,6 @@
 package coterie.benchmarks.load;
 
+import coterie.benchmarks.harness.Progress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,7 +42,7 @@ public final class Bench {
 
     /** Gives every key a value; false if some could not be loaded. */
     public boolean load(Trial trial) throws InterruptedException {
-        return load(trial, trial.contexts().loading(plan.valueBytes(), false));
+        return load(trial, trial.contexts().loading(plan.valueBytes(), false, key -> key));
     }
 
     /**
@@ -52,7 +53,7 @@ public final class Bench {
      */
     public boolean loadFresh(Trial trial, int partitions) throws InterruptedException {
         LoadingOrder order = new LoadingOrder(plan.bucket(), plan.keys(), partitions);
-        return load(trial, trial.contexts().loading(plan.valueBytes(), order));
+        return load(trial, trial.contexts().loading(plan.valueBytes(), true, order::at));
     }
 
     private boolean load(Trial trial, Loading loading) throws InterruptedException {

@@ -1,6 +1,7 @@
 package coterie.benchmarks.load;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import coterie.benchmarks.harness.TempDirectory;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -14,17 +15,54 @@ final class Conductor {
     private static final long BETWEEN_LOOKS_MILLIS = 100;
     private static final long PATIENCE_NANOS = 600_000_000_000L;
 
-    private final DevProcess cluster;
+    private final ProcessCluster cluster;
     private final ClusterView view;
     private final List<Endpoint> endpoints;
+    private final int last;
+    private volatile NodeThreads restarted = NodeThreads.NONE;
     private int looks;
     private int looksAtWork;
     private int rounds;
 
-    Conductor(DevProcess cluster, ClusterView view) {
+    /** Controls a {@code coterie dev} cluster, whose last node it kills and restarts. */
+    Conductor(ProcessCluster cluster, ClusterView view) {
         this.cluster = cluster;
         this.view = view;
         this.endpoints = cluster.endpoints();
+        this.last = endpoints.size() - 1;
+    }
+
+    /** The nodes that are never killed, with the CPU time of the whole cluster. */
+    Subject staying() {
+        return cluster.firstOf(last);
+    }
+
+    /**
+     * The same nodes, without the CPU time of the last node's threads. These are identified as the
+     * threads that start with the node, so it is restarted.
+     *
+     * @throws IOException if the system does not report the CPU time of threads
+     */
+    Subject stayingAlone() throws IOException {
+        kill();
+        restart();
+        if (restarted.tasks().isEmpty()) {
+            throw new IOException("only Linux reports the CPU time of a node's threads");
+        }
+        Subject all = staying();
+        CpuTime cpuTime = new CpuTime(all.processes().pids(), () -> restarted.used());
+        return new Subject(all.endpoints(), all.routing(), cpuTime);
+    }
+
+    private void kill() throws IOException {
+        cluster.console("kill " + ProcessCluster.id(last), "killed ");
+    }
+
+    private void restart() throws IOException {
+        long pid = cluster.processes().getFirst().pid();
+        NodeThreads before = NodeThreads.of(pid);
+        cluster.console("start " + ProcessCluster.id(last), "started ");
+        restarted = NodeThreads.of(pid).since(before);
     }
 
     /**
@@ -39,10 +77,10 @@ final class Conductor {
     /** Takes a node away, if the work begins with its return. */
     void prepare(RepairWork work) throws IOException {
         if (work.needsReturn()) {
-            cluster.kill();
+            kill();
         }
         if (work == RepairWork.REFILL) {
-            cluster.wipe();
+            TempDirectory.delete(cluster.directory().resolve(ProcessCluster.id(last)));
         }
     }
 
@@ -55,7 +93,7 @@ final class Conductor {
             throws IOException, InterruptedException {
         sleepUntil(beginNanos);
         if (work.needsReturn()) {
-            cluster.restart();
+            restart();
         }
         while (System.nanoTime() < window.startNanos()) {
             look(work);
@@ -117,7 +155,7 @@ final class Conductor {
     /** Held by those that stay. */
     private long hints() throws IOException, InterruptedException {
         long hints = 0;
-        for (Endpoint endpoint : endpoints.subList(0, endpoints.size() - 1)) {
+        for (Endpoint endpoint : endpoints.subList(0, last)) {
             for (JsonNode target : view.get(endpoint, "/v1/hints").path("targets")) {
                 hints += target.path("hints").longValue();
             }

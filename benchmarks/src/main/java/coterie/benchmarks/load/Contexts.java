@@ -2,6 +2,7 @@ package coterie.benchmarks.load;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,15 +60,9 @@ public final class Contexts {
     }
 
     /** A loading that leaves behind the contexts from which every client begins. */
-    Loading loading(int valueBytes, boolean fresh) {
+    Loading loading(int valueBytes, boolean fresh, IntUnaryOperator order) {
         loaded = true;
-        return new Loading(byKey, valueBytes, fresh);
-    }
-
-    /** The same of keys that nobody wrote, in the given order. */
-    Loading loading(int valueBytes, LoadingOrder order) {
-        loaded = true;
-        return new Loading(byKey, valueBytes, true, order::at);
+        return Loading.ofValues(byKey, valueBytes, fresh, order);
     }
 
     /** Whether every key has been given a value. */

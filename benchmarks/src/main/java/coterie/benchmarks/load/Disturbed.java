@@ -1,7 +1,11 @@
 package coterie.benchmarks.load;
 
-import java.util.ArrayList;
-import java.util.Arrays;
+import static coterie.benchmarks.harness.Formats.format;
+
+import coterie.benchmarks.charts.Reading;
+import coterie.benchmarks.harness.Runs;
+import coterie.benchmarks.harness.Table;
+import java.io.PrintWriter;
 import java.util.List;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
@@ -16,21 +20,8 @@ record Disturbed(List<Run> runs) {
     /** A run, and what was seen of the work. */
     record Run(RepairWork work, RunResult result, Conductor.Seen seen) {}
 
-    /** The least, the median and the greatest of some ratios. */
-    record Ratio(double least, double median, double greatest) {
-
-        static Ratio of(double[] ratios) {
-            double[] sorted = ratios.clone();
-            Arrays.sort(sorted);
-            int half = sorted.length / 2;
-            double median =
-                    sorted.length % 2 == 1 ? sorted[half] : (sorted[half - 1] + sorted[half]) / 2;
-            return new Ratio(sorted[0], median, sorted[sorted.length - 1]);
-        }
-    }
-
-    List<Run> of(RepairWork work) {
-        return runs.stream().filter(run -> run.work() == work).toList();
+    private Runs<Run> of(RepairWork work) {
+        return new Runs<>(runs.stream().filter(run -> run.work() == work).toList());
     }
 
     /**
@@ -38,10 +29,10 @@ record Disturbed(List<Run> runs) {
      * quiet runs, each over the quiet one before it: what the machine's own unrest makes of two
      * equal runs.
      */
-    Ratio ratio(RepairWork work, ToDoubleFunction<RunResult> figure) {
-        List<Double> ratios = new ArrayList<>();
+    Reading ratio(RepairWork work, ToDoubleFunction<RunResult> figure) {
+        Runs<Double> ratios = new Runs<>();
         if (work == RepairWork.QUIET) {
-            List<Run> quiet = of(work);
+            List<Run> quiet = of(work).results();
             for (int i = 1; i < quiet.size(); i++) {
                 ratios.add(value(quiet.get(i), figure) / value(quiet.get(i - 1), figure));
             }
@@ -55,15 +46,50 @@ record Disturbed(List<Run> runs) {
                         ratios.add(value(runs.get(i), figure) / quiet);
                     });
         }
-        return Ratio.of(ratios.stream().mapToDouble(Double::doubleValue).toArray());
+        return ratios.reading(Double::doubleValue);
     }
 
     private static double value(Run run, ToDoubleFunction<RunResult> figure) {
         return figure.applyAsDouble(run.result());
     }
 
-    /** The works, in the order in which they first ran. */
-    List<RepairWork> works() {
-        return runs.stream().map(Run::work).distinct().toList();
+    /** Prints the medians and ratios of each kind of work. */
+    void print(PrintWriter out) {
+        Table<RepairWork> table = new Table<RepairWork>().column("while", -13, "%s", work -> work);
+        compare(table, "ops/s", "%,.0f", RunResult::throughput);
+        compare(table, "server µs", "%.1f", RunResult::serverMicros);
+        compare(table, "read p99 ms", "%.2f", run -> run.millis(Operation.Kind.READ, 99));
+        compare(table, "write p99 ms", "%.2f", run -> run.millis(Operation.Kind.WRITE, 99));
+        out.println();
+        table.column("at work", 7, "%.0f%%", work -> 100 * meanShare(work))
+                .column("hints", 9, "%,d", work -> of(work).sum(run -> run.seen().hints()))
+                .column("rounds", 8, "%,d", work -> of(work).sum(run -> run.seen().rounds()))
+                .column(
+                        "failures",
+                        9,
+                        "%,d",
+                        work -> of(work).sum(run -> run.result().tally().failed()))
+                .text(runs.stream().map(Run::work).distinct().sorted().toList(), out);
+    }
+
+    /** Adds two columns: the median of a figure, and its ratio to the quiet runs. */
+    private void compare(
+            Table<RepairWork> table,
+            String heading,
+            String pattern,
+            ToDoubleFunction<RunResult> figure) {
+        table.column(heading, 12, pattern, work -> of(work).median(run -> value(run, figure)));
+        table.column("ratio", -20, "%s", work -> range(ratio(work, figure)));
+    }
+
+    private static String range(Reading ratio) {
+        return format("%.2f (%.2f–%.2f)", ratio.value(), ratio.low(), ratio.high());
+    }
+
+    private double meanShare(RepairWork work) {
+        return of(work).results().stream()
+                .mapToDouble(run -> run.seen().share())
+                .average()
+                .orElse(0);
     }
 }

@@ -1,10 +1,10 @@
 package coterie.benchmarks.load;
 
+import coterie.benchmarks.harness.Progress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalDouble;
 import java.util.SplittableRandom;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -17,6 +17,7 @@ import java.util.function.IntFunction;
 final class LoadRun {
     private static final double NANOS_PER_MICRO = 1e3;
     private static final double NANOS_PER_SECOND = 1e9;
+    private static final int POLLS_PER_SECOND = 10;
 
     /** Thousands of clients are made before the first request is due. */
     private static final long LEAD_NANOS = 1_000_000_000;
@@ -115,14 +116,14 @@ final class LoadRun {
 
     /** Loads the keys; returns when all of them are loaded or given up. */
     void load(Loading loading, Progress progress) throws InterruptedException {
-        exhaust(_ -> loading.share(), () -> progress.show(loading));
-        progress.done(loading);
+        exhaust(_ -> loading.share(), progress.every(POLLS_PER_SECOND, loading::status));
+        progress.line(loading.status());
     }
 
     /**
      * Returns when no client has anything left to do.
      *
-     * @param look done meanwhile, at {@link Progress#INTERVAL_MILLIS}
+     * @param look done meanwhile, {@link #POLLS_PER_SECOND} times a second
      */
     void exhaust(IntFunction<Workload> workloads, Runnable look) throws InterruptedException {
         long start = System.nanoTime();
@@ -136,7 +137,7 @@ final class LoadRun {
             List<Future<Tallies>> running = loops.stream().map(threads::submit).toList();
             while (!running.stream().allMatch(Future::isDone)) {
                 look.run();
-                TimeUnit.MILLISECONDS.sleep(Progress.INTERVAL_MILLIS);
+                TimeUnit.MILLISECONDS.sleep(1_000 / POLLS_PER_SECOND);
             }
             running.forEach(LoadRun::joined);
         }
@@ -208,9 +209,9 @@ final class LoadRun {
         return before.flatMap(first -> after.map(last -> last.minus(first)));
     }
 
-    private static OptionalDouble perOperation(Optional<Duration> used, Tally tally) {
+    private static double perOperation(Optional<Duration> used, Tally tally) {
         return used.isEmpty() || tally.succeeded() == 0
-                ? OptionalDouble.empty()
-                : OptionalDouble.of(used.get().toNanos() / NANOS_PER_MICRO / tally.succeeded());
+                ? Double.NaN
+                : used.get().toNanos() / NANOS_PER_MICRO / tally.succeeded();
     }
 }

@@ -1,7 +1,11 @@
 package coterie.benchmarks.load;
 
+import static coterie.benchmarks.harness.Formats.format;
+
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntUnaryOperator;
+import java.util.function.ObjIntConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,66 +14,91 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A key that already holds one value of the right length is left as it is, and any other is
  * written with the context that was read: so loading twice changes nothing, and what an earlier run
- * left in siblings is brought together.
+ * left in siblings is brought together. {@link #ofSiblings} instead writes every key blindly, once
+ * for each sibling.
  */
 public final class Loading {
     /** How often a key is tried before it is given up. */
-    static final int MAX_ATTEMPTS = 50;
+    public static final int MAX_ATTEMPTS = 50;
 
-    private final @Nullable String[] contexts;
-    private final int valueBytes;
-    private final boolean fresh;
+    private final int keys;
     private final IntUnaryOperator order;
+    private final boolean fresh;
+    private final int siblings;
+    private final Predicate<Answer> isKept;
+    private final ObjIntConsumer<Answer> onLoaded;
     private final AtomicInteger nextKey = new AtomicInteger();
     private final AtomicInteger loaded = new AtomicInteger();
     private final AtomicInteger givenUp = new AtomicInteger();
 
     /**
-     * @param contexts filled with the context of each key, by its index
+     * @param order maps a position to the index of the key that is loaded there
      * @param fresh whether no key can hold a value yet, so that none need be read first
+     * @param siblings how many concurrent values each key gets
+     * @param isKept whether a read shows that its key needs no write
+     * @param onLoaded receives the last response for each key, and the key's index
      */
-    Loading(@Nullable String[] contexts, int valueBytes, boolean fresh) {
-        this(contexts, valueBytes, fresh, IntUnaryOperator.identity());
-    }
-
-    /**
-     * @param order the index of the key that is loaded at a place
-     */
-    Loading(@Nullable String[] contexts, int valueBytes, boolean fresh, IntUnaryOperator order) {
-        this.contexts = contexts;
-        this.valueBytes = valueBytes;
-        this.fresh = fresh;
+    private Loading(
+            int keys,
+            IntUnaryOperator order,
+            boolean fresh,
+            int siblings,
+            Predicate<Answer> isKept,
+            ObjIntConsumer<Answer> onLoaded) {
+        this.keys = keys;
         this.order = order;
+        this.fresh = fresh;
+        this.siblings = siblings;
+        this.isKept = isKept;
+        this.onLoaded = onLoaded;
     }
 
-    int keys() {
-        return contexts.length;
+    /** Loads one value for each key, and stores the key's context at its index in the array. */
+    static Loading ofValues(
+            @Nullable String[] contexts, int valueBytes, boolean fresh, IntUnaryOperator order) {
+        Predicate<Answer> isKept = read -> read.status() == 200 && read.bodyBytes() == valueBytes;
+        ObjIntConsumer<Answer> remember = (answer, key) -> contexts[key] = answer.context();
+        return new Loading(contexts.length, order, fresh, 1, isKept, remember);
+    }
+
+    /** Loads siblings into an empty bucket. Whatever a failed write left is replaced. */
+    public static Loading ofSiblings(
+            LoadingOrder order, int siblings, ObjIntConsumer<Answer> onLoaded) {
+        return new Loading(order.keys(), order::at, true, siblings, _ -> false, onLoaded);
+    }
+
+    /** A progress message. */
+    String status() {
+        String failed = givenUp() > 0 ? ", gave up " + givenUp() : "";
+        return format("loaded %,d of %,d keys%s", loaded(), keys, failed);
     }
 
     /** Keys that hold a value by now. */
-    int loaded() {
+    public int loaded() {
         return loaded.get();
     }
 
-    int givenUp() {
+    public int givenUp() {
         return givenUp.get();
     }
 
     /** What one client does. */
-    Workload share() {
+    public Workload share() {
         return new Share();
     }
 
     private final class Share implements Workload {
         private @Nullable Operation pending;
         private int attempts;
+        private int written;
 
         @Override
         public @Nullable Operation next() {
             if (pending == null) {
                 int place = nextKey.getAndIncrement();
-                pending = place < keys() ? first(order.applyAsInt(place)) : null;
+                pending = place < keys ? first(order.applyAsInt(place)) : null;
                 attempts = 0;
+                written = 0;
             }
             return pending;
         }
@@ -83,26 +112,29 @@ public final class Loading {
             int key = operation.key();
             switch (operation.kind()) {
                 case READ -> {
-                    if (answer.status() == 200 && answer.bodyBytes() == valueBytes) {
+                    if (isKept.test(answer)) {
                         done(key, answer);
                     } else if (answer.ok() || answer.absent()) {
+                        written = 0;
                         pending = Operation.write(key, answer.context());
                     } else {
                         failed(operation);
                     }
                 }
                 case WRITE -> {
-                    if (answer.ok()) {
+                    if (!answer.ok()) {
+                        failed(operation);
+                    } else if (++written == siblings) {
                         done(key, answer);
                     } else {
-                        failed(operation);
+                        pending = Operation.write(key, null);
                     }
                 }
             }
         }
 
         private void done(int key, Answer answer) {
-            contexts[key] = answer.context();
+            onLoaded.accept(answer, key);
             loaded.incrementAndGet();
             pending = null;
         }

@@ -1,11 +1,11 @@
 package coterie.benchmarks.load;
 
+import coterie.benchmarks.harness.BenchmarkCommand;
 import java.time.Duration;
 import picocli.CommandLine.Option;
 
 /** The options that say how long, how often and on what is measured. */
 public final class PlanOptions {
-    private static final double MILLIS_PER_SECOND = 1e3;
 
     @Option(
             names = "--seconds",
@@ -95,17 +95,13 @@ public final class PlanOptions {
                 bucket,
                 keys,
                 valueBytes,
-                duration(warmup),
-                duration(seconds),
+                BenchmarkCommand.duration(warmup),
+                BenchmarkCommand.duration(seconds),
                 runs,
                 Duration.ofMillis(patienceMillis),
                 threads,
                 sharedContexts,
                 contextsPerClient,
                 seed);
-    }
-
-    private static Duration duration(double seconds) {
-        return Duration.ofMillis(Math.round(seconds * MILLIS_PER_SECOND));
     }
 }

@@ -1,26 +1,20 @@
 package coterie.benchmarks.load;
 
+import coterie.benchmarks.harness.BenchmarkCommand;
+import coterie.benchmarks.harness.LauncherOption;
+import coterie.benchmarks.harness.Progress;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.SplittableRandom;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code ./coterie bench repair}. */
 @Command(
@@ -37,11 +31,7 @@ import picocli.CommandLine.Spec;
                     + " running."
         },
         footer = "coterie bench repair --work HANDOFF")
-public final class RepairCommand implements Callable<Integer> {
-    private static final double MILLIS_PER_SECOND = 1e3;
-
-    @Spec private @Nullable CommandSpec spec;
-
+public final class RepairCommand extends BenchmarkCommand {
     @Mixin private final VariantOptions variantOptions = new VariantOptions();
 
     @Mixin private final PlanOptions planOptions = new PlanOptions();
@@ -75,60 +65,35 @@ public final class RepairCommand implements Callable<Integer> {
             description = "The HTTP port of the first node. Default: ${DEFAULT-VALUE}.")
     private int httpPort;
 
-    @Option(
-            names = "--launcher",
-            split = ",",
-            paramLabel = "WORD",
-            defaultValue = "./coterie",
-            description = "The command that runs Coterie, with commas between its words.")
-    private List<String> launcher = List.of();
+    @Mixin private final LauncherOption launcher = new LauncherOption();
 
     /** Made by the command line. */
     public RepairCommand() {}
 
     @Override
-    public Integer call() throws InterruptedException {
-        CommandSpec command = Objects.requireNonNull(spec);
-        PrintWriter err = command.commandLine().getErr();
-        try {
-            List<Variant> variants = variantOptions.variants();
-            if (variants.size() > 1 || works.contains(RepairWork.QUIET)) {
-                throw new IllegalArgumentException(
-                        "the quiet run is what all are compared with, and there is nothing else to"
-                                + " compare");
-            }
-            return measure(
-                            planOptions.plan(),
-                            variants.getFirst(),
-                            command.commandLine().getOut(),
-                            new Progress(err))
-                    ? 0
-                    : 1;
-        } catch (IllegalArgumentException e) {
-            throw new ParameterException(command.commandLine(), e.getMessage(), e);
-        } catch (IOException e) {
-            err.println("the cluster failed: " + e.getMessage());
-            return 1;
+    protected int run() throws InterruptedException {
+        List<Variant> variants = variantOptions.variants();
+        if (variants.size() > 1 || works.contains(RepairWork.QUIET)) {
+            throw new IllegalArgumentException(
+                    "the quiet run is what all are compared with, and there is nothing else to"
+                            + " compare");
         }
-    }
-
-    private boolean measure(Plan plan, Variant variant, PrintWriter out, Progress progress)
-            throws IOException, InterruptedException {
-        Path folder = Files.createTempDirectory("coterie-repair-");
-        try (DevProcess cluster =
-                        DevProcess.start(launcher, 3, httpPort, folder, List.of(), List.of());
+        Plan plan = planOptions.plan();
+        Progress progress = new Progress(err());
+        try (ProcessCluster cluster =
+                        new ProcessCluster(launcher.words())
+                                .startDev(3, httpPort, List.of(), List.of());
                 ClusterView view = new ClusterView(cluster.endpoints())) {
-            Subject staying =
-                    cluster.staying(countsStaying ? cluster.cpuTimeOfStaying() : cluster.cpuTime());
-            Session session = new Session(plan, variant, staying, new Conductor(cluster, view));
+            Conductor conductor = new Conductor(cluster, view);
+            Subject staying = countsStaying ? conductor.stayingAlone() : conductor.staying();
+            Session session = new Session(plan, variants.getFirst(), staying, conductor);
             if (!session.load(progress)) {
-                progress.line("some keys could not be loaded");
-                return false;
+                return fail("some keys could not be loaded");
             }
-            DisturbedTable.print(new Disturbed(session.measure(progress)), out);
-            return true;
-        } finally {
-            DevProcess.delete(folder);
+            new Disturbed(session.measure(progress)).print(out());
+            return 0;
+        } catch (IOException e) {
+            return fail("the cluster failed: " + e.getMessage());
         }
     }
 
@@ -190,7 +155,7 @@ public final class RepairCommand implements Callable<Integer> {
         }
 
         private void writeWhileAway() throws InterruptedException {
-            Duration away = Duration.ofMillis(Math.round(awaySeconds * MILLIS_PER_SECOND));
+            Duration away = duration(awaySeconds);
             Variant writes =
                     new Variant(
                             "away",

@@ -1,7 +1,5 @@
 package coterie.benchmarks.load;
 
-import java.util.OptionalDouble;
-
 /**
  * What one run measured.
  *
@@ -9,8 +7,8 @@ import java.util.OptionalDouble;
  * @param run its number, from 1
  * @param seconds length of the measured window
  * @param tally counts and latencies
- * @param serverMicros processor time of all servers per successful operation, in microseconds,
- *     where it is known
+ * @param serverMicros processor time of all servers per successful operation, in microseconds, or
+ *     NaN if it is unknown
  * @param generatorMicros that of the generator
  */
 public record RunResult(
@@ -18,11 +16,21 @@ public record RunResult(
         int run,
         double seconds,
         Tally tally,
-        OptionalDouble serverMicros,
-        OptionalDouble generatorMicros) {
+        double serverMicros,
+        double generatorMicros) {
 
     /** Operations per second that succeeded. */
     public double throughput() {
         return tally.succeeded() / seconds;
+    }
+
+    /** A percentile of the latencies of one kind of operation, in milliseconds. */
+    public double millis(Operation.Kind kind, double percent) {
+        return tally.latencies(kind).getValueAtPercentile(percent) / 1e6;
+    }
+
+    /** The number of successful operations of one kind. */
+    public long operations(Operation.Kind kind) {
+        return tally.latencies(kind).getTotalCount();
     }
 }

@@ -1,100 +1,109 @@
 package coterie.benchmarks.load;
 
+import coterie.benchmarks.charts.Reading;
+import coterie.benchmarks.harness.Runs;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalDouble;
 import java.util.TreeMap;
-import java.util.function.ToDoubleFunction;
-import java.util.stream.Stream;
+import java.util.function.Function;
+import org.HdrHistogram.Histogram;
 
-/**
- * The runs of one variant together.
- *
- * @param runs at least one
- */
-public record Summary(String variant, List<RunResult> runs) {
+/** The runs of one variant under load. */
+public final class Summary extends Runs<RunResult> {
+    private final String name;
+    private final double offered;
 
-    /** One for each variant, in the order in which they first ran. */
+    /**
+     * @param offered the requests per second that were due, or 0 in a closed loop
+     */
+    public Summary(String name, double offered) {
+        this.name = name;
+        this.offered = offered;
+    }
+
+    /** One summary for each variant, in the order in which they first ran. */
     public static List<Summary> of(List<RunResult> results) {
         Map<String, Summary> byVariant = new LinkedHashMap<>();
         for (RunResult result : results) {
-            byVariant.merge(
-                    result.variant(),
-                    new Summary(result.variant(), List.of(result)),
-                    Summary::joinedWith);
+            byVariant.computeIfAbsent(result.variant(), name -> new Summary(name, 0)).add(result);
         }
         return List.copyOf(byVariant.values());
     }
 
-    private Summary joinedWith(Summary later) {
-        return new Summary(variant, Stream.concat(runs.stream(), later.runs.stream()).toList());
+    public String name() {
+        return name;
     }
 
-    /** The median over the runs. */
-    public double median(ToDoubleFunction<RunResult> figure) {
-        return middle(runs.stream().mapToDouble(figure).sorted().toArray());
+    public double offered() {
+        return offered;
     }
 
-    /** The distance between the least and the greatest throughput, as a share of the median. */
+    /** The median throughput. */
+    public double perSecond() {
+        return median(RunResult::throughput);
+    }
+
+    /** The spread of the throughput, or 0 if its median is 0. */
     public double spread() {
-        double least = runs.stream().mapToDouble(RunResult::throughput).min().orElseThrow();
-        double greatest = runs.stream().mapToDouble(RunResult::throughput).max().orElseThrow();
-        double median = median(RunResult::throughput);
-        return median == 0 ? 0 : (greatest - least) / median;
+        return perSecond() == 0 ? 0 : spread(RunResult::throughput);
     }
 
-    /** This variant's throughput over that of another. */
+    /** This variant's throughput divided by another's. */
     public double ratioTo(Summary other) {
-        return median(RunResult::throughput) / other.median(RunResult::throughput);
+        return perSecond() / other.perSecond();
     }
 
-    /**
-     * Processor time of all servers per operation, in microseconds; the median, where every run
-     * knows it.
-     */
-    public OptionalDouble serverMicros() {
-        return medianOf(runs.stream().map(RunResult::serverMicros).toList());
+    /** The median CPU time of all servers per operation; NaN unless every run measured it. */
+    public double serverMicros() {
+        return strictMedian(RunResult::serverMicros);
     }
 
-    /** That of the generator. */
-    public OptionalDouble generatorMicros() {
-        return medianOf(runs.stream().map(RunResult::generatorMicros).toList());
+    /** The same for the load generator. */
+    public double generatorMicros() {
+        return strictMedian(RunResult::generatorMicros);
     }
 
-    private static OptionalDouble medianOf(List<OptionalDouble> figures) {
-        double[] known =
-                figures.stream()
-                        .filter(OptionalDouble::isPresent)
-                        .mapToDouble(OptionalDouble::getAsDouble)
-                        .sorted()
-                        .toArray();
-        return known.length < figures.size()
-                ? OptionalDouble.empty()
-                : OptionalDouble.of(middle(known));
-    }
-
-    private static double middle(double[] sorted) {
-        int half = sorted.length / 2;
-        return sorted.length % 2 == 1 ? sorted[half] : (sorted[half - 1] + sorted[half]) / 2;
-    }
-
-    /** All runs' failures by kind. */
+    /** The failures of all runs, by kind. */
     public Map<String, Long> failures() {
         Map<String, Long> sum = new TreeMap<>();
-        runs.forEach(run ->
-                run.tally().failures().forEach((kind, times) -> sum.merge(kind, times, Long::sum)));
+        for (RunResult run : results()) {
+            run.tally().failures().forEach((kind, times) -> sum.merge(kind, times, Long::sum));
+        }
         return sum;
     }
 
-    /** The share of all reads that were answered with siblings. */
+    /** The number of failures in all runs. */
+    public long failed() {
+        return sum(run -> run.tally().failed());
+    }
+
+    /** The median share of the requests that failed. */
+    public double failedShare() {
+        return median(
+                run -> share(run.tally().failed(), run.tally().succeeded() + run.tally().failed()));
+    }
+
+    /** The share of all reads that returned siblings. */
     public double siblingShare() {
-        long reads =
-                runs.stream()
-                        .mapToLong(
-                                run -> run.tally().latencies(Operation.Kind.READ).getTotalCount())
-                        .sum();
-        long siblings = runs.stream().mapToLong(run -> run.tally().siblings()).sum();
-        return reads == 0 ? 0 : (double) siblings / reads;
+        return share(
+                sum(run -> run.tally().siblings()),
+                sum(run -> run.operations(Operation.Kind.READ)));
+    }
+
+    private static double share(long part, long all) {
+        return all == 0 ? 0 : (double) part / all;
+    }
+
+    /**
+     * A latency percentile over the runs, in milliseconds. A run lacks it if it has too few samples
+     * for one to lie beyond the percentile.
+     */
+    public Reading millis(Function<Tally, Histogram> kind, double percent) {
+        return reading(run -> {
+            Histogram latencies = kind.apply(run.tally());
+            double beyond = latencies.getTotalCount() * (100 - percent) / 100;
+            return beyond < 1 ? Double.NaN : latencies.getValueAtPercentile(percent) / 1e6;
+        });
     }
 }

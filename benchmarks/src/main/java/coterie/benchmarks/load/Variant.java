@@ -1,6 +1,5 @@
 package coterie.benchmarks.load;
 
-import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -66,24 +65,13 @@ public record Variant(
             case "rate" ->
                     new Variant(
                             name, mix, distribution, clients, Double.parseDouble(value), quorums);
-            case "n", "r", "w", "quorum" -> withQuorum(Quorums.Setting.valueOf(setting), value);
-            case "strong" ->
-                    new Variant(
-                            name, mix, distribution, clients, rate, quorums.strong(isTrue(value)));
+            case "n", "r", "w", "quorum" ->
+                    with(quorums.with(Quorums.Setting.valueOf(setting), value));
+            case "strong" -> with(quorums.strong(isTrue(value)));
             default ->
                     throw new IllegalArgumentException(
-                            "a setting to compare is one of "
-                                    + Arrays.asList(
-                                            "n",
-                                            "r",
-                                            "w",
-                                            "quorum",
-                                            "mix",
-                                            "distribution",
-                                            "clients",
-                                            "rate",
-                                            "strong")
-                                    + ", not '"
+                            "a setting to compare is one of [n, r, w, quorum, mix,"
+                                    + " distribution, clients, rate, strong], not '"
                                     + setting
                                     + "'");
         };
@@ -96,8 +84,8 @@ public record Variant(
         return value.equals("true");
     }
 
-    private Variant withQuorum(Quorums.Setting setting, String value) {
-        return new Variant(name, mix, distribution, clients, rate, quorums.with(setting, value));
+    public Variant with(Quorums other) {
+        return new Variant(name, mix, distribution, clients, rate, other);
     }
 
     private Variant named(String newName) {

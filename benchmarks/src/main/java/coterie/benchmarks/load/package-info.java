@@ -7,7 +7,8 @@
  * coterie.benchmarks.load.LoadRun}s of {@link coterie.benchmarks.load.Variant}s, a {@link
  * coterie.benchmarks.load.ClientLoop} serves the {@link coterie.benchmarks.load.Client}s of a run
  * from one thread, {@link coterie.benchmarks.load.Arrivals} says when each request is due, {@link
- * coterie.benchmarks.load.Tally} counts, and a {@link coterie.benchmarks.load.Report} is printed.
+ * coterie.benchmarks.load.Tally} counts, and a {@link coterie.benchmarks.load.LoadReport} is
+ * printed.
  *
  * <p>It must not know how a node works: it sees only what a client sees.
  */

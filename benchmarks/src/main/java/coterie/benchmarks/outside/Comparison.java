@@ -1,19 +1,20 @@
 package coterie.benchmarks.outside;
 
+import static coterie.benchmarks.harness.Formats.format;
+
 import coterie.benchmarks.load.KeyDistribution;
 import coterie.benchmarks.load.Mix;
 import coterie.benchmarks.load.Quorums;
 import coterie.benchmarks.load.RunResult;
 import coterie.benchmarks.load.Subject;
+import coterie.benchmarks.load.Summary;
 import coterie.benchmarks.load.Tally;
 import coterie.benchmarks.load.Variant;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 
 /** Coterie and other stores under the same loads, in turns. */
 final class Comparison {
@@ -55,13 +56,7 @@ final class Comparison {
 
     private Variant strict(String name, Mix mix, int r) {
         Variant sloppy = ground.closed(name, mix, r, 2);
-        return new Variant(
-                name,
-                mix,
-                sloppy.distribution(),
-                sloppy.clients(),
-                0,
-                sloppy.quorums().with(Quorums.Setting.quorum, "strict"));
+        return sloppy.with(sloppy.quorums().with(Quorums.Setting.quorum, "strict"));
     }
 
     private List<Ground.Case> under(Mix mix, List<Ground.Case> cases) {
@@ -119,13 +114,7 @@ final class Comparison {
 
     private Variant strong(Mix mix) {
         Variant usual = strict(STRONG, mix, 2);
-        return new Variant(
-                STRONG,
-                mix,
-                usual.distribution(),
-                usual.clients(),
-                0,
-                usual.quorums().strong(true));
+        return usual.with(usual.quorums().strong(true));
     }
 
     /**
@@ -135,89 +124,68 @@ final class Comparison {
     private Section compared(String name, String title, List<Ground.Case> cases)
             throws IOException, InterruptedException {
         for (Ground.Case one : cases) {
-            RunResult _ = one.bench().measure(one.trial(), 0);
+            RunResult _ = one.measure(0);
         }
-        List<Row> rows = ground.rows(cases);
-        Row first = rows.getFirst();
+        List<Summary> rows = ground.rows(cases);
+        Summary first = rows.getFirst();
         List<String> ratios =
                 rows.stream()
                         .skip(1)
                         .map(other ->
-                                String.format(
-                                        Locale.ROOT,
+                                format(
                                         "%s: %.2f times %s",
-                                        first.name(),
-                                        first.runs().ratioTo(other.runs()),
-                                        other.name()))
+                                        first.name(), first.ratioTo(other), other.name()))
                         .toList();
-        return new Section(name, title, ratios, rows, Optional.empty());
+        return new Section(name, title, ratios, rows);
     }
 
     /** One run without a pause, so long that the nodes bring batches into LMDB during it. */
-    private Row sustained(Ground.Case load, Duration length)
+    private Summary sustained(Ground.Case load, Duration length)
             throws IOException, InterruptedException {
-        RunResult run = load.bench().lasting(Duration.ZERO, length).measure(load.trial(), 1);
+        Summary row = load.row();
+        row.add(load.bench().lasting(Duration.ZERO, length).measure(load.trial(), 1));
         ground.checkNodes(load);
-        return Row.of(load.name(), load.trial().variant().rate(), List.of(run));
+        return row;
     }
 
     private Section tail() throws IOException, InterruptedException {
         Duration heat = ground.scale().heat();
-        RunResult _ = coterie.bench().measure(coterie.trial(), 0);
-        Row peak = sustained(coterie.with(strict("the peak", Mix.A, 2)), heat);
-        Variant slower = RateCurve.atRate(COTERIE, coterie, TAIL_SHARE * peak.perSecond());
-        Row row = sustained(coterie.with(slower), heat.multipliedBy(2));
+        RunResult _ = coterie.measure(0);
+        Summary peak = sustained(coterie.with(strict("the peak", Mix.A, 2)), heat);
+        Ground.Case slower = coterie.atRate(COTERIE, TAIL_SHARE * peak.perSecond());
+        Summary row = sustained(slower, heat.multipliedBy(2));
         String ratio =
-                String.format(
-                        Locale.ROOT,
+                format(
                         "p99 of all requests: %.1f times their median",
-                        row.millis(Tally::latencies, 99) / row.millis(Tally::latencies, 50));
+                        row.millis(Tally::latencies, 99).value()
+                                / row.millis(Tally::latencies, 50).value());
         return new Section(
-                "tail",
-                "50% reads at 60% of peak throughput",
-                List.of(ratio),
-                List.of(row, peak),
-                Optional.empty());
+                "tail", "50% reads at 60% of peak throughput", List.of(ratio), List.of(row, peak));
     }
 
     private Section disk() throws IOException, InterruptedException {
         List<String> ratios = new ArrayList<>();
-        List<Row> rows = new ArrayList<>();
+        List<Summary> rows = new ArrayList<>();
         Duration length = ground.scale().heat().multipliedBy(2);
         // The first two long batches make the commit log grow, and a new segment is written twice.
-        Row _ = sustained(coterie.with(strict(COTERIE, Mix.W, 2)), length);
+        Summary _ = sustained(coterie.with(strict(COTERIE, Mix.W, 2)), length);
         for (KeyDistribution.Name keys :
                 List.of(KeyDistribution.Name.zipfian, KeyDistribution.Name.uniform)) {
-            Variant usual = strict(keys + " keys", Mix.W, 2);
             Ground.Case load =
-                    coterie.with(
-                            new Variant(
-                                    usual.name(),
-                                    Mix.W,
-                                    keys,
-                                    usual.clients(),
-                                    0,
-                                    usual.quorums()));
-            RunResult _ = load.bench().measure(load.trial(), 0);
+                    coterie.with(strict(COTERIE, Mix.W, 2))
+                            .closed(keys + " keys", keys, Ground.CLIENTS);
+            RunResult _ = load.measure(0);
             double before = DiskWrites.bytes();
-            Row row = sustained(load, length);
-            double writes = row.runs().median(run -> run.tally().succeeded());
+            Summary row = sustained(load, length);
+            double writes = row.median(run -> run.tally().succeeded());
             double ratio = (DiskWrites.bytes() - before) / writes / Ground.VALUE_BYTES;
             ratios.add(
                     Double.isNaN(ratio)
                             ? "the system does not tell"
-                            : String.format(
-                                    Locale.ROOT,
-                                    "%s: %.1f times the clients' bytes",
-                                    usual.name(),
-                                    ratio));
+                            : format("%s: %.1f times the clients' bytes", load.name(), ratio));
             rows.add(row);
         }
         return new Section(
-                "disk",
-                "Bytes that Coterie writes to disk for three replicas",
-                ratios,
-                rows,
-                Optional.empty());
+                "disk", "Bytes that Coterie writes to disk for three replicas", ratios, rows);
     }
 }

@@ -1,10 +1,11 @@
 package coterie.benchmarks.outside;
 
-import coterie.benchmarks.load.ServeProcesses;
+import static coterie.benchmarks.harness.Formats.format;
+
+import coterie.benchmarks.load.ProcessCluster;
+import coterie.benchmarks.load.Summary;
 import java.io.IOException;
 import java.util.List;
-import java.util.Locale;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -21,36 +22,27 @@ final class DeadNode {
         this.ground = ground;
     }
 
-    Section measure(ServeProcesses whole, Peak.Loaded loaded)
+    Section measure(ProcessCluster whole, Peak.Loaded loaded)
             throws IOException, InterruptedException {
-        try (ServeProcesses broken = ServeProcesses.start(ground.nodes())) {
+        try (ProcessCluster broken = ground.startNodes()) {
             Ground.Case other = Peak.loaded(ground, broken);
             broken.kill(Ground.NODES - 1);
             ground.progress().line("n3 of the second cluster was killed; its peers notice");
             TimeUnit.NANOSECONDS.sleep(ground.scale().detection().toNanos());
             ground.heat(other.at(broken.firstOf(STAYING)));
             double rate = SHARE * loaded.peak().perSecond();
-            List<Row> rows =
-                    ground.rows(
-                            List.of(
-                                    loaded.load()
-                                            .at(whole.firstOf(STAYING))
-                                            .with(RateCurve.atRate("quiet", loaded.load(), rate)),
-                                    other.at(broken.firstOf(STAYING))
-                                            .with(
-                                                    RateCurve.atRate(
-                                                            "one of three dead", other, rate))));
+            Ground.Case quiet = loaded.load().at(whole.firstOf(STAYING)).atRate("quiet", rate);
+            Ground.Case dead = other.at(broken.firstOf(STAYING)).atRate("one of three dead", rate);
+            List<Summary> rows = ground.rows(List.of(quiet, dead));
             return new Section(
                     "dead",
                     "At 60 % of the peak rate, with a dead node",
                     List.of(
                             loaded.peak().told(),
-                            String.format(
-                                    Locale.ROOT,
+                            format(
                                     "each on a cluster of its own; the dead node was killed %d s before the first run",
                                     ground.scale().detection().toSeconds())),
-                    rows,
-                    Optional.empty());
+                    rows);
         }
     }
 }

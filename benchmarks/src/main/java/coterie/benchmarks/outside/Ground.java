@@ -1,22 +1,20 @@
 package coterie.benchmarks.outside;
 
+import coterie.benchmarks.harness.Progress;
 import coterie.benchmarks.load.Bench;
 import coterie.benchmarks.load.Contexts;
 import coterie.benchmarks.load.KeyDistribution;
 import coterie.benchmarks.load.Mix;
 import coterie.benchmarks.load.Plan;
-import coterie.benchmarks.load.Progress;
+import coterie.benchmarks.load.ProcessCluster;
 import coterie.benchmarks.load.Quorums;
 import coterie.benchmarks.load.RunResult;
-import coterie.benchmarks.load.ServeProcesses;
 import coterie.benchmarks.load.Subject;
+import coterie.benchmarks.load.Summary;
 import coterie.benchmarks.load.Variant;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 
 /**
  * What all sections measure with.
@@ -38,10 +36,16 @@ record Ground(
 
     static final int VALUE_BYTES = 1024;
 
+    /**
+     * Clients of a fixed rate: enough that none is waited for while the cluster keeps up, and few
+     * enough that a generator on the same cores bears them.
+     */
+    static final int RATE_CLIENTS = 512;
+
     /** Coterie's default. */
     private static final int PARTITIONS = 64;
 
-    private static final int CLIENTS = 64;
+    static final int CLIENTS = 64;
     private static final int CONTEXTS = 4096;
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
@@ -51,9 +55,37 @@ record Ground(
             return trial.variant().name();
         }
 
+        /** An empty row for the runs of this case. */
+        Summary row() {
+            return new Summary(name(), trial.variant().rate());
+        }
+
+        RunResult measure(int run) throws InterruptedException {
+            return bench.measure(trial, run);
+        }
+
         /** The same keys under another load. */
         Case with(Variant other) {
             return new Case(bench, new Bench.Trial(other, trial.subject(), trial.contexts()));
+        }
+
+        /** The same mix and quorums, with other clients and another key distribution. */
+        Case closed(String name, KeyDistribution.Name keys, int clients) {
+            Variant base = trial.variant();
+            return with(new Variant(name, base.mix(), keys, clients, 0, base.quorums()));
+        }
+
+        /** The same load at a fixed rate. */
+        Case atRate(String name, double perSecond) {
+            Variant base = trial.variant();
+            return with(
+                    new Variant(
+                            name,
+                            base.mix(),
+                            base.distribution(),
+                            RATE_CLIENTS,
+                            perSecond,
+                            base.quorums()));
         }
 
         /** The same load, on other nodes of the cluster. */
@@ -70,8 +102,8 @@ record Ground(
         }
     }
 
-    ServeProcesses.Start nodes() {
-        return ServeProcesses.Start.of(launcher, NODES);
+    ProcessCluster startNodes() throws IOException {
+        return new ProcessCluster(launcher).startServe(NODES, List.of());
     }
 
     /** A load on keys that nobody has written. */
@@ -116,28 +148,24 @@ record Ground(
         long end = System.nanoTime() + scale.heat().toNanos();
         progress.line("warming up");
         do {
-            RunResult _ = load.bench().measure(load.trial(), 0);
+            RunResult _ = load.measure(0);
         } while (System.nanoTime() - end < 0);
     }
 
     /**
-     * One run of each case, then the next of each; the runs of each in order.
+     * Measures the cases in interleaved runs, and returns a row for each.
      *
      * @throws IOException if a node has ended meanwhile
      */
-    private Map<Case, List<RunResult>> interleaved(List<Case> cases)
-            throws IOException, InterruptedException {
-        Map<Case, List<RunResult>> results = new LinkedHashMap<>();
-        cases.forEach(one -> results.put(one, new ArrayList<>()));
+    List<Summary> rows(List<Case> cases) throws IOException, InterruptedException {
+        List<Summary> rows = cases.stream().map(Case::row).toList();
         for (int run = 1; run <= scale.runs(); run++) {
-            for (Map.Entry<Case, List<RunResult>> one : results.entrySet()) {
-                Case load = one.getKey();
-                RunResult result = load.bench().measure(load.trial(), run);
-                checkNodes(load);
-                one.getValue().add(result);
+            for (int i = 0; i < cases.size(); i++) {
+                rows.get(i).add(cases.get(i).measure(run));
+                checkNodes(cases.get(i));
             }
         }
-        return results;
+        return rows;
     }
 
     /**
@@ -151,14 +179,5 @@ record Ground(
                     "a node has ended while '%s' was measured; an hs_err_pid*.log here may say why"
                             .formatted(load.name()));
         }
-    }
-
-    /** The same as lines of a table, named after their variants. */
-    List<Row> rows(List<Case> cases) throws IOException, InterruptedException {
-        List<Row> rows = new ArrayList<>();
-        interleaved(cases)
-                .forEach((load, results) ->
-                        rows.add(Row.of(load.name(), load.trial().variant().rate(), results)));
-        return rows;
     }
 }

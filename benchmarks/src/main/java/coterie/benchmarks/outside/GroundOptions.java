@@ -1,9 +1,10 @@
 package coterie.benchmarks.outside;
 
+import coterie.benchmarks.harness.LauncherOption;
+import coterie.benchmarks.harness.Progress;
 import coterie.benchmarks.load.KeyDistribution;
-import coterie.benchmarks.load.Progress;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The options that make a {@link Ground}. */
@@ -38,13 +39,7 @@ final class GroundOptions {
             description = "The seed of the random choice of keys. Default: 1.")
     private long seed;
 
-    @Option(
-            names = "--launcher",
-            split = ",",
-            paramLabel = "WORD",
-            defaultValue = "./coterie",
-            description = "The command that runs Coterie, with commas between its words.")
-    private List<String> launcher = List.of();
+    @Mixin private final LauncherOption launcher = new LauncherOption();
 
     Scale scale() {
         Scale scale = isTiny ? Scale.TINY : isShort ? Scale.SHORT : Scale.FULL;
@@ -52,6 +47,6 @@ final class GroundOptions {
     }
 
     Ground ground(Scale scale, Progress progress) {
-        return new Ground(launcher, scale, distribution, seed, progress);
+        return new Ground(launcher.words(), scale, distribution, seed, progress);
     }
 }

@@ -1,14 +1,15 @@
 package coterie.benchmarks.outside;
 
+import static coterie.benchmarks.harness.Formats.format;
+
 import coterie.benchmarks.load.KeyDistribution;
 import coterie.benchmarks.load.Mix;
-import coterie.benchmarks.load.ServeProcesses;
+import coterie.benchmarks.load.ProcessCluster;
+import coterie.benchmarks.load.Summary;
 import coterie.benchmarks.load.Variant;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,28 +45,24 @@ final class KeyCounts {
     Section measure() throws IOException, InterruptedException {
         List<Integer> counts = ground.scale().keyCounts();
         try (MemoryLimit limit = limit();
-                ServeProcesses few = ServeProcesses.start(asynchronous(nodes()));
-                ServeProcesses many = ServeProcesses.start(asynchronous(within(limit)))) {
+                ProcessCluster few = start(null);
+                ProcessCluster many = start(limit)) {
             List<Ground.Case> cases = new ArrayList<>(loaded(few, counts.getFirst()));
             List<Ground.Case> ofMany = loaded(many, counts.getLast());
             cases.addAll(ofMany);
             ground.heat(cases.getFirst());
             ground.heat(ofMany.getFirst());
-            List<Row> rows = new ArrayList<>(ground.rows(cases));
+            List<Summary> rows = new ArrayList<>(ground.rows(cases));
             if (limit != null) {
                 rows.addAll(limited(limit, many, ofMany));
             }
             return new Section(
                     "keys",
-                    String.format(
-                            Locale.ROOT,
+                    format(
                             "%,d and %,d keys of %d B, uniform",
-                            counts.getFirst(),
-                            counts.getLast(),
-                            VALUE_BYTES),
+                            counts.getFirst(), counts.getLast(), VALUE_BYTES),
                     remarks,
-                    rows,
-                    Optional.empty());
+                    rows);
         }
     }
 
@@ -78,22 +75,18 @@ final class KeyCounts {
         }
     }
 
-    private ServeProcesses.Start within(@Nullable MemoryLimit limit) {
-        return limit == null ? nodes() : nodes().within(limit.joining());
-    }
-
-    private ServeProcesses.Start nodes() {
-        return ground.nodes().within(WHOLE_HEAP);
-    }
-
     /** Loading need not wait for the disks: nothing is measured that a crash could undo. */
-    private static ServeProcesses.Start asynchronous(ServeProcesses.Start start) {
-        return start.with("--storage.durability=async");
+    private ProcessCluster start(@Nullable MemoryLimit limit) throws IOException {
+        List<String> launcher = new ArrayList<>(limit == null ? List.of() : limit.joining());
+        launcher.addAll(WHOLE_HEAP);
+        launcher.addAll(ground.launcher());
+        return new ProcessCluster(launcher)
+                .startServe(Ground.NODES, List.of("--storage.durability=async"));
     }
 
-    private List<Ground.Case> loaded(ServeProcesses cluster, int keys)
+    private List<Ground.Case> loaded(ProcessCluster cluster, int keys)
             throws IOException, InterruptedException {
-        String count = String.format(Locale.ROOT, "%,d keys", keys);
+        String count = format("%,d keys", keys);
         ground.progress().line("loading " + count);
         Variant loading =
                 new Variant(
@@ -107,21 +100,20 @@ final class KeyCounts {
         Ground.Case load =
                 ground.load(cluster.subject(), "keys", keys, VALUE_BYTES, loading).loaded();
         double seconds = (System.nanoTime() - begun) / NANOS_PER_SECOND;
-        cluster.restart(List.of());
+        cluster.stop(ProcessCluster.STOP_TIMEOUT);
+        cluster.startServe(Ground.NODES, List.of());
         remarks.add(
-                String.format(
-                        Locale.ROOT,
+                format(
                         "%s: loaded in %.0f s (W=1, not synced), %,d MiB on the three disks",
-                        count,
-                        seconds,
-                        cluster.bytesOnDisk() >> 20));
+                        count, seconds, cluster.bytesOnDisk() >> 20));
         Ground.Case synced = load.at(cluster.subject());
         return List.of(
                 synced.with(ground.uniform(count + ", A, R=2, W=2", Mix.A, 2, 2)),
                 synced.with(ground.uniform(count + ", C, R=2", Mix.C, 2, 2)));
     }
 
-    private List<Row> limited(MemoryLimit limit, ServeProcesses cluster, List<Ground.Case> cases)
+    private List<Summary> limited(
+            MemoryLimit limit, ProcessCluster cluster, List<Ground.Case> cases)
             throws IOException, InterruptedException {
         long store = cluster.bytesOnDisk();
         long held = limit.held();
@@ -136,10 +128,9 @@ final class KeyCounts {
                         one.with(ground.uniform(free.name() + ", small cache", free.mix(), 2, 2)));
             }
             ground.heat(small.getFirst());
-            List<Row> rows = ground.rows(small);
+            List<Summary> rows = ground.rows(small);
             remarks.add(
-                    String.format(
-                            Locale.ROOT,
+                    format(
                             "small cache: the three nodes' memory limited to %,d MiB, of which their own was"
                                     + " %,d before; cached of files %,d MiB before and %,d in the end",
                             (held + Ground.NODES * ROOM_BYTES + cache) >> 20,

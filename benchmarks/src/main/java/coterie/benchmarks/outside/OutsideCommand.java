@@ -1,22 +1,16 @@
 package coterie.benchmarks.outside;
 
+import coterie.benchmarks.harness.BenchmarkCommand;
+import coterie.benchmarks.harness.Progress;
+import coterie.benchmarks.harness.TableOptions;
 import coterie.benchmarks.load.KeyDistribution;
-import coterie.benchmarks.load.Progress;
-import coterie.benchmarks.load.ServeProcesses;
-import coterie.benchmarks.prices.TableOptions;
+import coterie.benchmarks.load.ProcessCluster;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
-import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code ./coterie bench outside}. */
 @Command(
@@ -32,7 +26,7 @@ import picocli.CommandLine.Spec;
                     + " the load generator, which shares the machine."
         },
         footer = "coterie bench outside --short")
-public final class OutsideCommand implements Callable<Integer> {
+public final class OutsideCommand extends BenchmarkCommand {
 
     /** The questions. */
     enum Part {
@@ -42,8 +36,6 @@ public final class OutsideCommand implements Callable<Integer> {
         overload,
         dead
     }
-
-    @Spec private @Nullable CommandSpec spec;
 
     @Option(
             names = "--only",
@@ -68,19 +60,14 @@ public final class OutsideCommand implements Callable<Integer> {
     public OutsideCommand() {}
 
     @Override
-    public Integer call() throws InterruptedException {
-        CommandSpec command = Objects.requireNonNull(spec);
-        PrintWriter err = command.commandLine().getErr();
+    protected int run() throws InterruptedException {
         try {
-            List<Section> sections = measure(new Progress(err));
+            List<Section> sections = measure(new Progress(err()));
             OutsideTable table = new OutsideTable(sections);
-            tables.write("outside", command, table::markdown, table::csv, table.charts());
+            tables.write("outside", table::markdown, table::csv, table.charts());
             return 0;
-        } catch (IllegalArgumentException e) {
-            throw new ParameterException(command.commandLine(), e.getMessage(), e);
         } catch (IOException e) {
-            err.println("the cluster failed: " + e.getMessage());
-            return 1;
+            return fail("the cluster failed: " + e.getMessage());
         }
     }
 
@@ -102,7 +89,7 @@ public final class OutsideCommand implements Callable<Integer> {
     /** Those that are about shares of the peak rate. */
     private List<Section> rates(Ground ground) throws IOException, InterruptedException {
         List<Section> sections = new ArrayList<>();
-        try (ServeProcesses cluster = ServeProcesses.start(ground.nodes())) {
+        try (ProcessCluster cluster = ground.startNodes()) {
             Peak.Loaded loaded = Peak.of(ground, cluster);
             ground.progress().line(loaded.peak().told());
             if (asks(Part.curve)) {

@@ -1,25 +1,25 @@
 package coterie.benchmarks.outside;
 
+import static coterie.benchmarks.harness.Formats.format;
+
 import coterie.benchmarks.charts.Axis;
 import coterie.benchmarks.charts.LineChart;
 import coterie.benchmarks.charts.Mark;
 import coterie.benchmarks.charts.Point;
-import coterie.benchmarks.charts.Reading;
 import coterie.benchmarks.charts.Series;
+import coterie.benchmarks.harness.Runs;
 import coterie.benchmarks.load.KeyDistribution;
 import coterie.benchmarks.load.Quorums;
 import coterie.benchmarks.load.RateProfile;
 import coterie.benchmarks.load.RunResult;
+import coterie.benchmarks.load.Summary;
 import coterie.benchmarks.load.Tally;
 import coterie.benchmarks.load.Variant;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
-import java.util.OptionalDouble;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 
@@ -72,19 +72,21 @@ final class Overload {
         ground.progress().line(distribution + " keys, " + peak.told());
         RateProfile profile = profile(peak.perSecond());
         Ground.Case load = loaded.with(variant(loaded));
-        List<List<RunResult>> seconds = new ArrayList<>();
+        List<Summary> rows = new ArrayList<>();
         for (int run = 1; run <= ground.scale().runs(); run++) {
             ground.progress().begins("overload, " + distribution, run, ground.scale().runs());
             List<Tally> tallies = load.bench().follow(load.trial(), profile, interval);
             ground.checkNodes(load);
             for (int second = 0; second < tallies.size(); second++) {
                 if (run == 1) {
-                    seconds.add(new ArrayList<>());
+                    RateProfile.Step step =
+                            profile.steps().get(step(interval.multipliedBy(second)));
+                    rows.add(new Summary("second " + (second + 1), step.perSecond()));
                 }
-                seconds.get(second).add(result(second, run, tallies.get(second)));
+                rows.get(second).add(result(second, run, tallies.get(second)));
             }
         }
-        List<Row> rows = rows(seconds, profile);
+
         return new Section(
                 "overload-" + distribution,
                 "Overload, %s keys: A, R=2, W=2, 1 KiB, at 60 %%, then 300 %%, then 60 %% of the peak"
@@ -116,21 +118,8 @@ final class Overload {
                 run,
                 (double) interval.toNanos() / TimeUnit.SECONDS.toNanos(1),
                 tally.within(PATIENCE, "later than the client's patience"),
-                OptionalDouble.empty(),
-                OptionalDouble.empty());
-    }
-
-    private List<Row> rows(List<List<RunResult>> seconds, RateProfile profile) {
-        List<Row> rows = new ArrayList<>();
-        for (int second = 0; second < seconds.size(); second++) {
-            Duration at = interval.multipliedBy(second);
-            rows.add(
-                    Row.of(
-                            seconds.get(second).getFirst().variant(),
-                            profile.steps().get(step(at)).perSecond(),
-                            seconds.get(second)));
-        }
-        return rows;
+                Double.NaN,
+                Double.NaN);
     }
 
     /** Which step of the load goes on so long after the beginning. */
@@ -145,37 +134,31 @@ final class Overload {
         return step;
     }
 
-    private List<String> remarks(List<Row> rows, Peak peak) {
-        List<Row> during = rows.stream().filter(row -> row.offered() > peak.perSecond()).toList();
-        double least = during.stream().mapToDouble(Row::perSecond).min().orElse(0);
-        double mean = during.stream().mapToDouble(Row::perSecond).average().orElse(0);
+    private List<String> remarks(List<Summary> rows, Peak peak) {
+        List<Summary> during =
+                rows.stream().filter(row -> row.offered() > peak.perSecond()).toList();
+        double least = during.stream().mapToDouble(Summary::perSecond).min().orElse(0);
+        double mean = during.stream().mapToDouble(Summary::perSecond).average().orElse(0);
         OptionalInt back = secondsUntilBack(rows, peak.perSecond());
         return List.of(
                 peak.told(),
-                String.format(
-                        Locale.ROOT,
+                format(
                         "%,d clients with a timeout of %d s; goodput: requests that succeeded in time",
-                        CLIENTS,
-                        PATIENCE.toSeconds()),
-                String.format(
-                        Locale.ROOT,
+                        CLIENTS, PATIENCE.toSeconds()),
+                format(
                         "goodput while overloaded, of the peak: least of a second %.0f %%, mean %.0f %%",
-                        PERCENT * least / peak.perSecond(),
-                        PERCENT * mean / peak.perSecond()),
+                        PERCENT * least / peak.perSecond(), PERCENT * mean / peak.perSecond()),
                 back.isPresent()
-                        ? String.format(
-                                Locale.ROOT,
+                        ? format(
                                 "p99 at most %.0f times what it was before: from %d s after the overload on",
-                                BACK,
-                                back.getAsInt())
-                        : String.format(
-                                Locale.ROOT,
+                                BACK, back.getAsInt())
+                        : format(
                                 "p99 was not back at %.0f times what it was before until the end",
                                 BACK));
     }
 
     /** The whole seconds after the overload until the p99 is back and stays so. */
-    private static OptionalInt secondsUntilBack(List<Row> rows, double peak) {
+    private static OptionalInt secondsUntilBack(List<Summary> rows, double peak) {
         int begun = first(rows, 0, true, peak);
         int ended = first(rows, begun, false, peak);
         double before = median(rows.subList(0, begun));
@@ -186,7 +169,7 @@ final class Overload {
         return back == rows.size() ? OptionalInt.empty() : OptionalInt.of(back - ended);
     }
 
-    private static int first(List<Row> rows, int from, boolean overloaded, double peak) {
+    private static int first(List<Summary> rows, int from, boolean overloaded, double peak) {
         int at = from;
         while (at < rows.size() && rows.get(at).offered() > peak != overloaded) {
             at++;
@@ -194,35 +177,22 @@ final class Overload {
         return at;
     }
 
-    private static double median(List<Row> rows) {
-        double[] sorted =
-                rows.stream()
-                        .mapToDouble(Overload::p99)
-                        .filter(Double::isFinite)
-                        .sorted()
-                        .toArray();
-        return sorted.length == 0 ? Double.NaN : sorted[sorted.length / 2];
+    private static double median(List<Summary> rows) {
+        List<Summary> known = rows.stream().filter(row -> Double.isFinite(p99(row))).toList();
+        return known.isEmpty() ? Double.NaN : new Runs<>(known).upperMedian(Overload::p99);
     }
 
-    private static double p99(Row row) {
-        return row.millis(Tally::latencies, P99);
+    private static double p99(Summary row) {
+        return row.millis(Tally::latencies, P99).value();
     }
 
-    private LineChart chart(List<Row> rows, double peak) {
+    private LineChart chart(List<Summary> rows, double peak) {
         List<Point> offered = new ArrayList<>();
         List<Point> goodput = new ArrayList<>();
         for (int i = 0; i < rows.size(); i++) {
             double at = interval.multipliedBy(i).toMillis() / 1e3;
-            double[] runs =
-                    rows.get(i).runs().runs().stream().mapToDouble(RunResult::throughput).toArray();
             offered.add(new Point(at, rows.get(i).offered()));
-            goodput.add(
-                    new Point(
-                            at,
-                            new Reading(
-                                    rows.get(i).perSecond(),
-                                    Arrays.stream(runs).min().orElseThrow(),
-                                    Arrays.stream(runs).max().orElseThrow())));
+            goodput.add(new Point(at, rows.get(i).reading(RunResult::throughput)));
         }
         List<Duration> steps = ground.scale().steps();
         double begins = steps.getFirst().toMillis() / 1e3;

@@ -1,21 +1,23 @@
 package coterie.benchmarks.outside;
 
+import static coterie.benchmarks.harness.Formats.format;
+
 import coterie.benchmarks.load.KeyDistribution;
 import coterie.benchmarks.load.Mix;
-import coterie.benchmarks.load.ServeProcesses;
+import coterie.benchmarks.load.ProcessCluster;
+import coterie.benchmarks.load.Summary;
 import coterie.benchmarks.load.Variant;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 
 /**
  * The most that a cluster bears of mix A, R=2, W=2, 1 KiB: the throughput of closed loops.
  *
  * @param rows of each number of clients that was tried
  */
-record Peak(List<Row> rows) {
+record Peak(List<Summary> rows) {
     private static final int[] CLIENTS = {64, 256};
 
     /**
@@ -23,7 +25,7 @@ record Peak(List<Row> rows) {
      *
      * @return that and the load, for which rates are then chosen
      */
-    static Loaded of(Ground ground, ServeProcesses cluster)
+    static Loaded of(Ground ground, ProcessCluster cluster)
             throws IOException, InterruptedException {
         Ground.Case load = loaded(ground, cluster);
         return new Loaded(of(ground, load, load.trial().variant().distribution()), load);
@@ -34,18 +36,13 @@ record Peak(List<Row> rows) {
             throws IOException, InterruptedException {
         List<Ground.Case> cases = new ArrayList<>();
         for (int clients : CLIENTS) {
-            Variant base = load.trial().variant();
-            String name = String.format(Locale.ROOT, "closed loop, %d clients", clients);
-            cases.add(
-                    load.with(
-                            new Variant(
-                                    name, base.mix(), distribution, clients, 0, base.quorums())));
+            cases.add(load.closed("closed loop, " + clients + " clients", distribution, clients));
         }
         return new Peak(ground.rows(cases));
     }
 
     /** The same keys and warming up, in a cluster whose peak is not asked for. */
-    static Ground.Case loaded(Ground ground, ServeProcesses cluster)
+    static Ground.Case loaded(Ground ground, ProcessCluster cluster)
             throws IOException, InterruptedException {
         int keys = ground.scale().keys(Ground.VALUE_BYTES);
         Variant mixed = ground.closed("A, R=2, W=2", Mix.A, 2, 2);
@@ -64,13 +61,12 @@ record Peak(List<Row> rows) {
     }
 
     /** What it was found with. */
-    Row best() {
-        return rows.stream().max(Comparator.comparingDouble(Row::perSecond)).orElseThrow();
+    Summary best() {
+        return rows.stream().max(Comparator.comparingDouble(Summary::perSecond)).orElseThrow();
     }
 
     /** For a remark. */
     String told() {
-        return String.format(
-                Locale.ROOT, "peak: %,.0f requests/s, of a %s", perSecond(), best().name());
+        return format("peak: %,.0f requests/s, of a %s", perSecond(), best().name());
     }
 }

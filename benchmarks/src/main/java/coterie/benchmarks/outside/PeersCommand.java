@@ -1,34 +1,27 @@
 package coterie.benchmarks.outside;
 
-import coterie.benchmarks.load.BareProcess;
+import static coterie.benchmarks.harness.Formats.format;
+
+import coterie.benchmarks.harness.BenchmarkCommand;
+import coterie.benchmarks.harness.Progress;
+import coterie.benchmarks.harness.TableOptions;
 import coterie.benchmarks.load.JvmFlags;
-import coterie.benchmarks.load.Processes;
-import coterie.benchmarks.load.Progress;
-import coterie.benchmarks.load.ServeProcesses;
+import coterie.benchmarks.load.ProcessCluster;
 import coterie.benchmarks.load.Subject;
 import coterie.benchmarks.peers.Cassandra;
 import coterie.benchmarks.peers.Etcd;
 import coterie.benchmarks.peers.Peer;
 import coterie.benchmarks.peers.Redis;
-import coterie.benchmarks.prices.TableOptions;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
-import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code ./coterie bench peers}. */
 @Command(
@@ -40,9 +33,7 @@ import picocli.CommandLine.Spec;
             "It starts three nodes of each on loopback, warms them up, and measures them in interleaved runs."
         },
         footer = "coterie bench peers --short")
-public final class PeersCommand implements Callable<Integer> {
-    @Spec private @Nullable CommandSpec spec;
-
+public final class PeersCommand extends BenchmarkCommand {
     @Option(
             names = "--only",
             split = ",",
@@ -78,17 +69,14 @@ public final class PeersCommand implements Callable<Integer> {
     public PeersCommand() {}
 
     @Override
-    public Integer call() throws InterruptedException {
-        CommandSpec command = Objects.requireNonNull(spec);
-        PrintWriter err = command.commandLine().getErr();
-        List<Processes> running = new ArrayList<>();
+    protected int run() throws InterruptedException {
+        List<ProcessCluster> running = new ArrayList<>();
         try {
-            Ground ground = options.ground(options.scale(), new Progress(err));
+            Ground ground = options.ground(options.scale(), new Progress(err()));
             List<String> terms =
                     new ArrayList<>(
                             List.of(
-                                    String.format(
-                                            Locale.ROOT,
+                                    format(
                                             "three nodes of each; 64 clients with a connection each; "
                                                     + "%,d %s keys of 1 KiB",
                                             ground.scale().keys(Ground.VALUE_BYTES),
@@ -103,7 +91,7 @@ public final class PeersCommand implements Callable<Integer> {
                                 + (lack == null ? peer.terms() : "not installed (`" + lack + "`)"));
                 ground.progress().line(terms.getLast());
                 if (lack == null) {
-                    running.add(new Processes());
+                    running.add(new ProcessCluster());
                     peers.put(peer.name(), peer.start(running.getLast()));
                 } else if (!only.isEmpty()) {
                     return 1;
@@ -112,20 +100,17 @@ public final class PeersCommand implements Callable<Integer> {
             OutsideTable table = new OutsideTable(measure(ground, peers, running));
             tables.write(
                     "peers",
-                    command,
                     out -> {
                         terms.forEach(line -> out.println("- " + line));
                         table.markdown(out);
                     },
-                    table::csv);
+                    table::csv,
+                    Map.of());
             return 0;
-        } catch (IllegalArgumentException e) {
-            throw new ParameterException(command.commandLine(), e.getMessage(), e);
         } catch (IOException e) {
-            err.println("the comparison failed: " + e.getMessage());
-            return 1;
+            return fail("the comparison failed: " + e.getMessage());
         } finally {
-            running.forEach(Processes::close);
+            running.forEach(ProcessCluster::close);
         }
     }
 
@@ -144,18 +129,19 @@ public final class PeersCommand implements Callable<Integer> {
     }
 
     private static List<Section> measure(
-            Ground ground, Map<String, Subject> peers, List<Processes> ofPeers)
+            Ground ground, Map<String, Subject> peers, List<ProcessCluster> ofPeers)
             throws IOException, InterruptedException {
-        try (ServeProcesses cluster = ServeProcesses.start(ground.nodes());
-                BareProcess bare =
-                        BareProcess.start(
-                                Ground.VALUE_BYTES,
-                                Runtime.getRuntime().availableProcessors(),
-                                JvmFlags.ofFirst(cluster.subject().processes().pids()))) {
+        try (ProcessCluster cluster = ground.startNodes();
+                ProcessCluster bare =
+                        new ProcessCluster()
+                                .startBare(
+                                        Ground.VALUE_BYTES,
+                                        Runtime.getRuntime().availableProcessors(),
+                                        JvmFlags.ofFirst(cluster.subject().processes().pids()))) {
             cluster.setBucket(Comparison.BUCKET, "{\"conflict\":\"last-write-wins\"}");
             Comparison comparison = new Comparison(ground, cluster.subject(), peers);
             List<Section> sections = new ArrayList<>(comparison.beside());
-            ofPeers.forEach(Processes::close);
+            ofPeers.forEach(ProcessCluster::close);
             ofPeers.clear();
             sections.addAll(comparison.alone(bare.subject()));
             return sections;

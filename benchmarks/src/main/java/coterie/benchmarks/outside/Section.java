@@ -1,6 +1,7 @@
 package coterie.benchmarks.outside;
 
 import coterie.benchmarks.charts.Chart;
+import coterie.benchmarks.load.Summary;
 import java.util.List;
 import java.util.Optional;
 
@@ -14,4 +15,13 @@ import java.util.Optional;
  * @param chart a picture of it, where it has one
  */
 record Section(
-        String name, String title, List<String> remarks, List<Row> rows, Optional<Chart> chart) {}
+        String name,
+        String title,
+        List<String> remarks,
+        List<Summary> rows,
+        Optional<Chart> chart) {
+    /** A section without a chart. */
+    Section(String name, String title, List<String> remarks, List<Summary> rows) {
+        this(name, title, remarks, rows, Optional.empty());
+    }
+}

@@ -1,12 +1,12 @@
 package coterie.benchmarks.outside;
 
+import static coterie.benchmarks.harness.Formats.format;
+
 import coterie.benchmarks.load.Mix;
-import coterie.benchmarks.load.ServeProcesses;
+import coterie.benchmarks.load.ProcessCluster;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
-import java.util.Optional;
 
 /** What a request costs, by the length of the values and by what is asked. */
 final class Sizes {
@@ -19,7 +19,7 @@ final class Sizes {
     }
 
     Section measure() throws IOException, InterruptedException {
-        try (ServeProcesses cluster = ServeProcesses.start(ground.nodes())) {
+        try (ProcessCluster cluster = ground.startNodes()) {
             List<Ground.Case> cases = new ArrayList<>();
             for (int bytes : VALUE_BYTES) {
                 cases.addAll(cases(cluster, bytes));
@@ -30,21 +30,15 @@ final class Sizes {
                 }
             }
             String keys =
-                    String.format(
-                            Locale.ROOT,
+                    format(
                             "keys: at most %,d for each length, and %d MiB of values",
-                            ground.scale().mostKeys(),
-                            ground.scale().bytes() >> 20);
+                            ground.scale().mostKeys(), ground.scale().bytes() >> 20);
             return new Section(
-                    "sizes",
-                    "Values of 100 B to 256 KiB",
-                    List.of(keys),
-                    ground.rows(cases),
-                    Optional.empty());
+                    "sizes", "Values of 100 B to 256 KiB", List.of(keys), ground.rows(cases));
         }
     }
 
-    private List<Ground.Case> cases(ServeProcesses cluster, int bytes)
+    private List<Ground.Case> cases(ProcessCluster cluster, int bytes)
             throws IOException, InterruptedException {
         String size = size(bytes);
         ground.progress().line("values of " + size);
@@ -66,6 +60,6 @@ final class Sizes {
     }
 
     static String size(int bytes) {
-        return bytes < 1 << 10 ? bytes + " B" : String.format(Locale.ROOT, "%d KiB", bytes >> 10);
+        return bytes < 1 << 10 ? bytes + " B" : format("%d KiB", bytes >> 10);
     }
 }

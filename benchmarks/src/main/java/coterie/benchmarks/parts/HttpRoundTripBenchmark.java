@@ -1,5 +1,7 @@
 package coterie.benchmarks.parts;
 
+import coterie.benchmarks.harness.Ports;
+import coterie.benchmarks.harness.TempDirectory;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
@@ -11,17 +13,11 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
@@ -54,7 +50,6 @@ public class HttpRoundTripBenchmark {
     }
 
     private static final int VALUE_BYTES = 1024;
-    private static final int PORTS_TRIED = 20;
 
     /** What is asked. */
     @Param({"GET", "PUT", "HEALTH"})
@@ -62,7 +57,7 @@ public class HttpRoundTripBenchmark {
 
     private final byte[] buffer = new byte[1 << 14];
     private byte[] encoded = {};
-    private @Nullable Path folder;
+    private @Nullable TempDirectory folder;
     private @Nullable LocalCluster cluster;
     private @Nullable Socket socket;
     private volatile @Nullable Throwable broken;
@@ -73,9 +68,12 @@ public class HttpRoundTripBenchmark {
     /** Starts the node and writes the key. */
     @Setup
     public void start() throws IOException, StartException, InterruptedException {
-        Path data = Files.createTempDirectory("coterie-parts-");
-        folder = data;
-        int port = serve(data);
+        int port = Ports.free(1).getFirst();
+        ProcessShare host = new ProcessShare(1, "benchmark", invariant -> broken = invariant);
+        SettingSources sources = new SettingSources().flag(Setting.STORAGE_DURABILITY, "async");
+        folder = TempDirectory.create();
+        cluster = new LocalCluster(1, port, folder.path(), Settings.from(sources), host);
+        cluster.start();
         socket = new Socket(InetAddress.getLoopbackAddress(), port);
         socket.setTcpNoDelay(true);
         encoded = bucket();
@@ -88,32 +86,6 @@ public class HttpRoundTripBenchmark {
                     case "HEALTH" -> head("GET /health/live", "");
                     default -> head("GET /v1/kv/benchmark/key", "");
                 };
-    }
-
-    private int serve(Path data) throws IOException, StartException, InterruptedException {
-        ProcessShare host = new ProcessShare(1, "benchmark", invariant -> broken = invariant);
-        SettingSources sources = new SettingSources().flag(Setting.STORAGE_DURABILITY, "async");
-        StartException refused = null;
-        for (int i = 0; i < PORTS_TRIED; i++) {
-            int port = freePort();
-            try {
-                LocalCluster started =
-                        new LocalCluster(
-                                1, port, data.resolve("try" + i), Settings.from(sources), host);
-                started.start();
-                cluster = started;
-                return port;
-            } catch (StartException e) {
-                refused = e;
-            }
-        }
-        throw Objects.requireNonNull(refused);
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return free.getLocalPort();
-        }
     }
 
     private static byte[] head(String line, String headers) {
@@ -156,13 +128,8 @@ public class HttpRoundTripBenchmark {
         if (running != null) {
             running.nodes().forEach(running::kill);
         }
-        Path data = folder;
-        if (data != null) {
-            try (Stream<Path> files = Files.walk(data)) {
-                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.deleteIfExists(file);
-                }
-            }
+        if (folder != null) {
+            folder.close();
         }
         Throwable invariant = broken;
         if (invariant != null) {

@@ -1,15 +1,12 @@
 package coterie.benchmarks.parts;
 
-import coterie.benchmarks.prices.TableOptions;
+import coterie.benchmarks.harness.BenchmarkCommand;
+import coterie.benchmarks.harness.Progress;
+import coterie.benchmarks.harness.Runs;
+import coterie.benchmarks.harness.TableOptions;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import org.openjdk.jmh.profile.GCProfiler;
 import org.openjdk.jmh.results.RunResult;
@@ -21,10 +18,7 @@ import org.openjdk.jmh.runner.options.TimeValue;
 import org.openjdk.jmh.runner.options.VerboseMode;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code ./coterie bench parts}. */
 @Command(
@@ -39,10 +33,8 @@ import picocli.CommandLine.Spec;
                     + " allocations by all threads."
         },
         footer = "coterie bench parts --short --only KeyHash")
-public final class PartsCommand implements Callable<Integer> {
+public final class PartsCommand extends BenchmarkCommand {
     private static final String ALL = "^coterie\\.benchmarks\\.(micro|parts)\\.";
-
-    @Spec private @Nullable CommandSpec spec;
 
     @Option(
             names = "--short",
@@ -73,23 +65,20 @@ public final class PartsCommand implements Callable<Integer> {
     public PartsCommand() {}
 
     @Override
-    public Integer call() throws RunnerException, IOException, InterruptedException {
-        CommandSpec command = Objects.requireNonNull(spec);
+    protected int run() throws RunnerException, IOException, InterruptedException {
         if (runs < 1) {
-            throw new ParameterException(command.commandLine(), "--runs must be at least 1");
+            throw new IllegalArgumentException("--runs must be at least 1");
         }
-        PrintWriter err = command.commandLine().getErr();
-        Map<Part, List<Part.Figure>> figures = new LinkedHashMap<>();
+        Map<Part, Runs<Part.Figure>> figures = new LinkedHashMap<>();
         for (int run = 1; run <= runs; run++) {
-            err.printf(Locale.ROOT, "run %d of %d%n", run, runs);
-            err.flush();
+            new Progress(err()).line("run " + run + " of " + runs);
             for (RunResult result : new Runner(options().build()).run()) {
-                figures.computeIfAbsent(Part.of(result), _ -> new ArrayList<>())
+                figures.computeIfAbsent(Part.of(result), _ -> new Runs<>())
                         .add(Part.figure(result));
             }
         }
         PartsTable table = new PartsTable(figures);
-        tables.write("parts", command, table::markdown, table::csv);
+        tables.write("parts", table::markdown, table::csv, Map.of());
         return 0;
     }
 

@@ -1,5 +1,6 @@
 package coterie.benchmarks.parts;
 
+import coterie.benchmarks.harness.TempDirectory;
 import coterie.ring.ClusterId;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -19,10 +20,7 @@ import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.SplittableRandom;
@@ -30,7 +28,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.AtomicReferenceArray;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A shard on LMDB in a temporary folder, full of records of 1 KiB. For one thread. */
@@ -46,7 +43,7 @@ final class ShardInFolder {
     private static final Duration SYNC_INTERVAL = Duration.ofMillis(200);
     private static final SiblingLimits LIMITS = new SiblingLimits(100, 10L << 20);
 
-    private final Path folder;
+    private final TempDirectory folder;
     private final DataFolder data;
     private final StorageEngine engine;
     private final Key[] keys = new Key[KEYS];
@@ -58,7 +55,7 @@ final class ShardInFolder {
     private final Content value;
     private volatile @Nullable Held held;
 
-    private ShardInFolder(Path folder, DataFolder data) throws IOException {
+    private ShardInFolder(TempDirectory folder, DataFolder data) throws IOException {
         this.folder = folder;
         this.data = data;
         this.engine = data.openShard(0, new Partitioner(PARTITIONS), Runnable::run);
@@ -74,12 +71,12 @@ final class ShardInFolder {
 
     /** Makes one and fills it. */
     static ShardInFolder make(boolean synced) throws IOException, InterruptedException {
-        Path folder = Files.createTempDirectory("coterie-parts-");
+        TempDirectory folder = TempDirectory.create();
         NodeId node = new NodeId("n1");
         StorageSettings settings = StorageSettings.defaults(1);
         DataFolder data =
                 DataFolder.open(
-                        folder,
+                        folder.path(),
                         ClusterId.of(List.of(node), PARTITIONS),
                         node,
                         synced
@@ -149,10 +146,6 @@ final class ShardInFolder {
         engine.close(closed::countDown);
         closed.await();
         data.close();
-        try (Stream<Path> files = Files.walk(folder)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
-            }
-        }
+        folder.close();
     }
 }

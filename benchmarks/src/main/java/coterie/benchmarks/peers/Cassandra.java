@@ -1,7 +1,8 @@
 package coterie.benchmarks.peers;
 
+import coterie.benchmarks.harness.Ports;
 import coterie.benchmarks.load.Endpoint;
-import coterie.benchmarks.load.Processes;
+import coterie.benchmarks.load.ProcessCluster;
 import coterie.benchmarks.load.Routing;
 import coterie.benchmarks.load.Subject;
 import java.io.IOException;
@@ -80,14 +81,14 @@ public final class Cassandra extends Peer {
     }
 
     @Override
-    public Subject start(Processes processes) throws IOException, InterruptedException {
-        List<Endpoint> ports = loopback(Processes.freePorts(2 * NODES));
+    public Subject start(ProcessCluster cluster) throws IOException, InterruptedException {
+        List<Endpoint> ports = loopback(Ports.free(2 * NODES));
         for (int node = 0; node < NODES; node++) {
-            Path folder = folder(processes, node);
+            Path folder = folder(cluster, node);
             Files.writeString(folder.resolve("cassandra.yaml"), settings(ports, node));
             Files.writeString(folder.resolve("logback.xml"), LOGGING);
-            launch(processes, command());
-            await(processes, node, "Startup complete");
+            launch(cluster, command());
+            await(cluster, node, "Startup complete");
         }
         CqlConversation.define(ports.getFirst());
         CqlConversation.Statements statements = prepare(ports.getFirst());
@@ -97,7 +98,7 @@ public final class Cassandra extends Peer {
         return new Subject(
                 ports.subList(0, NODES),
                 new Routing.Spread(NODES),
-                processes.cpuTime(),
+                cluster.cpuTime(),
                 (_, _, _, values) -> new CqlConversation(values, statements));
     }
 

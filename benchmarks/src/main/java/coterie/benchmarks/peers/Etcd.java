@@ -1,7 +1,8 @@
 package coterie.benchmarks.peers;
 
+import coterie.benchmarks.harness.Ports;
 import coterie.benchmarks.load.Endpoint;
-import coterie.benchmarks.load.Processes;
+import coterie.benchmarks.load.ProcessCluster;
 import coterie.benchmarks.load.Routing;
 import coterie.benchmarks.load.Subject;
 import java.io.IOException;
@@ -31,8 +32,8 @@ public final class Etcd extends Peer {
     }
 
     @Override
-    public Subject start(Processes processes) throws IOException, InterruptedException {
-        List<Endpoint> ports = loopback(Processes.freePorts(2 * NODES));
+    public Subject start(ProcessCluster cluster) throws IOException, InterruptedException {
+        List<Endpoint> ports = loopback(Ports.free(2 * NODES));
         String members =
                 IntStream.range(0, NODES)
                         .mapToObj(node -> "e" + node + "=http://" + ports.get(NODES + node))
@@ -41,7 +42,7 @@ public final class Etcd extends Peer {
             String client = "http://" + ports.get(node);
             String peer = "http://" + ports.get(NODES + node);
             launch(
-                    processes,
+                    cluster,
                     List.of(
                             "etcd",
                             "--name=e" + node,
@@ -55,12 +56,12 @@ public final class Etcd extends Peer {
                             "--quota-backend-bytes=" + (8L << 30)));
         }
         for (int node = 0; node < NODES; node++) {
-            await(processes, node, "ready to serve client requests");
+            await(cluster, node, "ready to serve client requests");
         }
         return new Subject(
                 ports.subList(0, NODES),
                 new Routing.Spread(NODES),
-                processes.cpuTime(),
+                cluster.cpuTime(),
                 (_, _, _, values) -> new GrpcConversation(values));
     }
 }

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.benchmarks.load.Endpoint;
-import coterie.benchmarks.load.Processes;
+import coterie.benchmarks.load.ProcessCluster;
 import coterie.benchmarks.load.Subject;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -36,7 +36,7 @@ public abstract class Peer {
     public abstract @Nullable String lack();
 
     /** Starts three nodes, and returns once each serves. */
-    public abstract Subject start(Processes processes) throws IOException, InterruptedException;
+    public abstract Subject start(ProcessCluster cluster) throws IOException, InterruptedException;
 
     static boolean isOnPath(String program) {
         return Stream.of(System.getenv().getOrDefault("PATH", "").split(":", -1))
@@ -58,14 +58,14 @@ public abstract class Peer {
         return ports.stream().map(port -> new Endpoint(HOST, port)).toList();
     }
 
-    static Path folder(Processes processes, int node) throws IOException {
-        return Files.createDirectories(processes.folder().resolve("n" + node));
+    static Path folder(ProcessCluster cluster, int node) throws IOException {
+        return Files.createDirectories(cluster.directory().resolve("n" + node));
     }
 
     /** Starts the next node in a folder of its own. */
-    static void launch(Processes processes, List<String> command) throws IOException {
-        Path folder = folder(processes, processes.all().size());
-        processes.start(
+    static void launch(ProcessCluster cluster, List<String> command) throws IOException {
+        Path folder = folder(cluster, cluster.processes().size());
+        cluster.launch(
                 new ProcessBuilder(command)
                         .directory(folder.toFile())
                         .redirectErrorStream(true)
@@ -73,12 +73,12 @@ public abstract class Peer {
     }
 
     /** Waits until a node's log says so. */
-    final void await(Processes processes, int node, String words)
+    final void await(ProcessCluster cluster, int node, String words)
             throws IOException, InterruptedException {
         long begun = System.nanoTime();
-        Path log = folder(processes, node).resolve("log");
+        Path log = folder(cluster, node).resolve("log");
         while (!Files.readString(log, ISO_8859_1).contains(words)) {
-            if (processes.all().get(node).waitFor(PAUSE_MILLIS, TimeUnit.MILLISECONDS)
+            if (cluster.processes().get(node).waitFor(PAUSE_MILLIS, TimeUnit.MILLISECONDS)
                     || System.nanoTime() - begun > PATIENCE.toNanos()) {
                 List<String> lines = Files.readAllLines(log, ISO_8859_1);
                 throw new IOException(

@@ -1,7 +1,8 @@
 package coterie.benchmarks.peers;
 
+import coterie.benchmarks.harness.Ports;
 import coterie.benchmarks.load.Endpoint;
-import coterie.benchmarks.load.Processes;
+import coterie.benchmarks.load.ProcessCluster;
 import coterie.benchmarks.load.Routing;
 import coterie.benchmarks.load.Subject;
 import java.io.IOException;
@@ -33,11 +34,11 @@ public final class Redis extends Peer {
     }
 
     @Override
-    public Subject start(Processes processes) throws IOException, InterruptedException {
-        List<Endpoint> ports = loopback(Processes.freePorts(NODES));
+    public Subject start(ProcessCluster cluster) throws IOException, InterruptedException {
+        List<Endpoint> ports = loopback(Ports.free(NODES));
         for (int node = 0; node < NODES; node++) {
             Files.writeString(
-                    folder(processes, node).resolve("redis.conf"),
+                    folder(cluster, node).resolve("redis.conf"),
                     """
                     bind %s
                     port %s
@@ -53,16 +54,16 @@ public final class Redis extends Peer {
                                     node == 0
                                             ? ""
                                             : "replicaof " + HOST + " " + ports.getFirst().port()));
-            launch(processes, List.of(PROGRAM, "redis.conf"));
+            launch(cluster, List.of(PROGRAM, "redis.conf"));
             await(
-                    processes,
+                    cluster,
                     node,
                     node == 0 ? "Ready to accept connections" : "Finished with success");
         }
         return new Subject(
                 ports.subList(0, 1),
                 new Routing.Spread(1),
-                processes.cpuTime(),
+                cluster.cpuTime(),
                 (_, _, _, values) -> new RespConversation(values));
     }
 }

@@ -44,7 +44,7 @@ final class Client {
      * @param index of this one among all clients, from 0
      * @param clients how many there are
      */
-    Client(StandingCluster cluster, int index, int clients) {
+    Client(InProcessCluster cluster, int index, int clients) {
         this.entries = cluster.entries();
         this.keyspace = cluster.keyspace();
         this.index = index;

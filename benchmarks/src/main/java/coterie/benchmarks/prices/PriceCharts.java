@@ -4,6 +4,7 @@ import coterie.benchmarks.charts.BarChart;
 import coterie.benchmarks.charts.Bars;
 import coterie.benchmarks.charts.Chart;
 import coterie.benchmarks.charts.Reading;
+import coterie.benchmarks.harness.Runs;
 import coterie.benchmarks.prices.Case.Request;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -12,7 +13,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The price list to look at: what each setting costs where all is well, and what becomes of one of
@@ -26,13 +26,13 @@ final class PriceCharts {
     private static final Reading NOTHING = Reading.of(Double.NaN);
 
     private final List<PriceList.Part> parts;
-    private final Map<Case, Price> prices;
+    private final Map<Case, Runs<Price>> prices;
 
     /**
      * @param parts at least one; the settings' prices are of the first and of those that differ
      *     from it in the number of nodes alone
      */
-    PriceCharts(List<PriceList.Part> parts, Map<Case, Price> prices) {
+    PriceCharts(List<PriceList.Part> parts, Map<Case, Runs<Price>> prices) {
         this.parts = parts;
         this.prices = prices;
     }
@@ -89,7 +89,7 @@ final class PriceCharts {
         return "%s\n%s, %s"
                 .formatted(
                         part.shape().fault().name().toLowerCase(Locale.ROOT),
-                        part.shape().synced() ? "sync" : "async",
+                        part.shape().durability(),
                         part.quorum().name().toLowerCase(Locale.ROOT));
     }
 
@@ -99,7 +99,7 @@ final class PriceCharts {
                 .formatted(
                         shape.links().label(),
                         shape.fault().name().toLowerCase(Locale.ROOT),
-                        shape.synced() ? "sync" : "async",
+                        shape.durability(),
                         part.quorum().name().toLowerCase(Locale.ROOT));
     }
 
@@ -110,8 +110,8 @@ final class PriceCharts {
                 "N,R,W",
                 labels(places),
                 List.of(
-                        bars("reads", Request.READ, Price.Run::perSecond, places),
-                        bars("writes", Request.WRITE, Price.Run::perSecond, places)));
+                        bars("reads", Request.READ, Price::perSecond, places),
+                        bars("writes", Request.WRITE, Price::perSecond, places)));
     }
 
     private Chart latency(String title, String differ, List<Place> places) {
@@ -121,10 +121,10 @@ final class PriceCharts {
                 differ,
                 labels(places),
                 List.of(
-                        bars("read p50", Request.READ, Price.Run::p50, places),
-                        bars("read p99", Request.READ, Price.Run::p99, places),
-                        bars("write p50", Request.WRITE, Price.Run::p50, places),
-                        bars("write p99", Request.WRITE, Price.Run::p99, places)));
+                        bars("read p50", Request.READ, Price::p50, places),
+                        bars("read p99", Request.READ, Price::p99, places),
+                        bars("write p50", Request.WRITE, Price::p50, places),
+                        bars("write p99", Request.WRITE, Price::p99, places)));
     }
 
     private static List<String> labels(List<Place> places) {
@@ -132,31 +132,22 @@ final class PriceCharts {
     }
 
     private Bars bars(
-            String label, Request request, ToDoubleFunction<Price.Run> figure, List<Place> places) {
+            String label, Request request, ToDoubleFunction<Price> figure, List<Place> places) {
         Function<Place, Reading> reading =
                 place -> {
-                    Price price = price(place, request);
+                    Need need =
+                            request == Request.READ
+                                    ? place.choice().read()
+                                    : place.choice().write();
+                    Runs<Price> price = prices.get(place.part().of(request, need));
                     // Requests that all failed have a latency, but nobody wants to pay it.
-                    return price == null || price.median(Price.Run::perSecond) <= 0
+                    return price == null || price.median(Price::perSecond) <= 0
                             ? NOTHING
-                            : price.reading(figure);
+                            : new Reading(
+                                    price.strictMedian(figure),
+                                    price.min(figure),
+                                    price.max(figure));
                 };
         return new Bars(label, places.stream().map(reading).toList());
-    }
-
-    private @Nullable Price price(Place place, Request request) {
-        Need need =
-                switch (request) {
-                    case READ -> place.choice().read();
-                    case WRITE -> place.choice().write();
-                    case SESSION_READ,
-                            SESSION_WRITE,
-                            STRONG_READ,
-                            STRONG_WRITE,
-                            SNAPSHOT,
-                            TRANSACTION ->
-                            Need.STRONG;
-                };
-        return prices.get(new Case(place.part().shape(), place.part().quorum(), request, need));
     }
 }

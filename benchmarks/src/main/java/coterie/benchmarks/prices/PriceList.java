@@ -1,14 +1,14 @@
 package coterie.benchmarks.prices;
 
+import coterie.benchmarks.harness.Progress;
+import coterie.benchmarks.harness.Runs;
 import coterie.benchmarks.prices.Case.Request;
 import coterie.replication.api.Quorum;
-import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Mode;
@@ -37,7 +37,7 @@ final class PriceList {
     private static final int SAMPLES_FOR_P999 = 1000;
 
     private final Extent extent;
-    private final PrintWriter progress;
+    private final Progress progress;
 
     /**
      * How much is measured.
@@ -74,13 +74,17 @@ final class PriceList {
                         .filter(choice -> choice.belongsTo(shape.nodes()))
                         .map(choice -> request == Request.READ ? choice.read() : choice.write())
                         .distinct()
-                        .forEach(need -> cases.add(new Case(shape, quorum, request, need)));
+                        .forEach(need -> cases.add(of(request, need)));
             }
             for (Case.Row row : namedRows()) {
-                cases.add(new Case(shape, quorum, row.read(), Need.STRONG));
-                cases.add(new Case(shape, quorum, row.write(), Need.STRONG));
+                cases.add(of(row.read(), Need.STRONG));
+                cases.add(of(row.write(), Need.STRONG));
             }
             return cases;
+        }
+
+        Case of(Request request, Need need) {
+            return new Case(shape, quorum, request, need);
         }
 
         /** These rows are always strict and need synced disks, so one kind of part has them. */
@@ -93,53 +97,43 @@ final class PriceList {
         }
     }
 
-    PriceList(Extent extent, PrintWriter progress) {
+    PriceList(Extent extent, Progress progress) {
         this.extent = extent;
         this.progress = progress;
     }
 
     /** Measures; the prices come in the order of the parts. */
-    Map<Case, Price> measure(List<Part> parts) throws RunnerException {
-        Map<Case, List<Price.Run>> runs = new LinkedHashMap<>();
+    Map<Case, Runs<Price>> measure(List<Part> parts) throws RunnerException {
+        Map<Case, Runs<Price>> runs = new LinkedHashMap<>();
         try {
             heat(parts.getFirst());
             for (int run = 1; run <= extent.runs(); run++) {
                 for (Part part : parts) {
-                    progress.printf(
-                            Locale.ROOT,
-                            "run %d of %d: %s, %s%n",
-                            run,
-                            extent.runs(),
-                            part.shape(),
-                            part.quorum());
-                    progress.flush();
+                    progress.begins(part.shape() + ", " + part.quorum(), run, extent.runs());
                     for (Case one : part.cases()) {
-                        runs.computeIfAbsent(one, _ -> new ArrayList<>()).add(measure(one));
+                        runs.computeIfAbsent(one, _ -> new Runs<>()).add(measure(one));
                     }
                 }
                 // The next run has fresh clusters even if there is but one shape.
-                Shelf.clear();
+                InProcessCluster.closeShared();
             }
         } finally {
-            Shelf.clear();
+            InProcessCluster.closeShared();
         }
-        Map<Case, Price> prices = new LinkedHashMap<>();
-        runs.forEach((one, all) -> prices.put(one, new Price(all)));
-        return prices;
+        return runs;
     }
 
     private void heat(Part part) throws RunnerException {
-        progress.println("warming up");
-        progress.flush();
+        progress.line("warming up");
         long end = System.nanoTime() + extent.heat().toNanos();
         while (System.nanoTime() - end < 0) {
             for (Case one : part.cases()) {
-                Price.Run _ = measure(one);
+                Price _ = measure(one);
             }
         }
     }
 
-    private Price.Run measure(Case one) throws RunnerException {
+    private Price measure(Case one) throws RunnerException {
         RunResult many = measure(one, Mode.Throughput, extent.clients(), TimeUnit.SECONDS);
         RunResult few = measure(one, Mode.SampleTime, extent.fewClients(), TimeUnit.MILLISECONDS);
         double asked = many.getPrimaryResult().getScore();
@@ -147,7 +141,7 @@ final class PriceList {
         double failed = failures == null ? 0 : failures.getScore();
         Statistics latencies = few.getPrimaryResult().getStatistics();
         long samples = latencies.getN();
-        return new Price.Run(
+        return new Price(
                 asked - failed,
                 asked == 0 ? 0 : failed / asked,
                 samples,

@@ -1,23 +1,21 @@
 package coterie.benchmarks.prices;
 
+import coterie.benchmarks.harness.BenchmarkCommand;
+import coterie.benchmarks.harness.Progress;
+import coterie.benchmarks.harness.Runs;
+import coterie.benchmarks.harness.TableOptions;
 import coterie.replication.api.Quorum;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import org.openjdk.jmh.runner.RunnerException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code ./coterie bench prices}. */
 @Command(
@@ -36,14 +34,12 @@ import picocli.CommandLine.Spec;
                     + " are medians of the runs, and latencies include failed requests."
         },
         footer = "coterie bench prices --short")
-public final class PricesCommand implements Callable<Integer> {
+public final class PricesCommand extends BenchmarkCommand {
     private static final Duration SHORT = Duration.ofMillis(300);
     private static final Duration SHORT_SETTLING = Duration.ofMillis(100);
     private static final Duration SHORT_HEAT = Duration.ofSeconds(10);
     private static final Duration HEAT = Duration.ofSeconds(40);
     private static final Duration SETTLING = Duration.ofMillis(500);
-
-    @Spec private @Nullable CommandSpec spec;
 
     @Option(names = "--short", description = "Measure fewer links, for 300 ms each.")
     private boolean isShort;
@@ -118,18 +114,15 @@ public final class PricesCommand implements Callable<Integer> {
     public PricesCommand() {}
 
     @Override
-    public Integer call() throws RunnerException, IOException, InterruptedException {
-        CommandSpec command = Objects.requireNonNull(spec);
+    protected int run() throws RunnerException, IOException, InterruptedException {
         if (runs < 1 || clients < 1 || fewClients < 1 || (seconds != null && seconds <= 0)) {
-            throw new ParameterException(
-                    command.commandLine(), "--runs, --clients and --seconds must be above 0");
+            throw new IllegalArgumentException("--runs, --clients and --seconds must be above 0");
         }
-        List<PriceList.Part> parts = parts(command);
-        PrintWriter err = command.commandLine().getErr();
-        Map<Case, Price> prices = new PriceList(extent(), err).measure(parts);
+        List<PriceList.Part> parts = parts();
+        Map<Case, Runs<Price>> prices = new PriceList(extent(), new Progress(err())).measure(parts);
         PriceTable table = new PriceTable(parts, prices);
         PriceCharts charts = new PriceCharts(parts, prices);
-        tables.write("prices", command, table::markdown, table::csv, charts.all());
+        tables.write("prices", table::markdown, table::csv, charts.all());
         return 0;
     }
 
@@ -144,18 +137,14 @@ public final class PricesCommand implements Callable<Integer> {
                 isShort ? SHORT_HEAT : HEAT);
     }
 
-    private List<PriceList.Part> parts(CommandSpec command) {
+    private List<PriceList.Part> parts() {
         boolean chosen =
                 !(nodes.isEmpty()
                         && links.isEmpty()
                         && faults.isEmpty()
                         && durability.isEmpty()
                         && quorums.isEmpty());
-        try {
-            return chosen ? combinations() : Selection.of(isShort);
-        } catch (IllegalArgumentException e) {
-            throw new ParameterException(command.commandLine(), e.getMessage(), e);
-        }
+        return chosen ? combinations() : Selection.of(isShort);
     }
 
     private List<PriceList.Part> combinations() {

@@ -59,7 +59,7 @@ public class RequestPrices {
     public String replicas = "3/1";
 
     private Need need = new Need(3, 1);
-    private @Nullable StandingCluster cluster;
+    private @Nullable InProcessCluster cluster;
 
     /** Made by JMH. */
     public RequestPrices() {}
@@ -69,7 +69,7 @@ public class RequestPrices {
     public void stand() throws StartException, InterruptedException, IOException {
         need = Need.of(replicas);
         cluster =
-                Shelf.take(
+                InProcessCluster.shared(
                         new Shape(
                                 nodes,
                                 Links.labelled(links.toLowerCase(Locale.ROOT)),
@@ -92,7 +92,7 @@ public class RequestPrices {
         /** Lets the client know who it is among all. */
         @Setup
         public void come(RequestPrices prices, ThreadParams threads) {
-            StandingCluster cluster = prices.cluster;
+            InProcessCluster cluster = prices.cluster;
             if (cluster != null) {
                 client = new Client(cluster, threads.getThreadIndex(), threads.getThreadCount());
             }

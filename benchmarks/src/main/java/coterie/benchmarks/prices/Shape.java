@@ -18,6 +18,10 @@ record Shape(int nodes, Links links, Fault fault, boolean synced) {
         }
     }
 
+    String durability() {
+        return synced ? "sync" : "async";
+    }
+
     @Override
     public String toString() {
         return String.format(
@@ -26,6 +30,6 @@ record Shape(int nodes, Links links, Fault fault, boolean synced) {
                 nodes,
                 links.label(),
                 fault.name().toLowerCase(Locale.ROOT),
-                synced ? "sync" : "async");
+                durability());
     }
 }

@@ -1,20 +1,17 @@
 package coterie.benchmarks.prices;
 
+import coterie.benchmarks.harness.BenchmarkCommand;
+import coterie.benchmarks.harness.Progress;
+import coterie.benchmarks.harness.TableOptions;
 import coterie.server.StartException;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code ./coterie bench staleness}. */
 @Command(
@@ -29,13 +26,11 @@ import picocli.CommandLine.Spec;
                     + " one."
         },
         footer = "coterie bench staleness --short --links wan")
-public final class StalenessCommand implements Callable<Integer> {
+public final class StalenessCommand extends BenchmarkCommand {
     private static final double MOST_MILLIS_QUICK = 50;
     private static final int SHORT_TRIALS = 500;
     private static final int TRIALS = 3000;
     private static final int NODES = 3;
-
-    @Spec private @Nullable CommandSpec spec;
 
     @Option(
             names = "--short",
@@ -79,34 +74,26 @@ public final class StalenessCommand implements Callable<Integer> {
     public StalenessCommand() {}
 
     @Override
-    public Integer call() throws StartException, InterruptedException, IOException {
-        CommandSpec command = Objects.requireNonNull(spec);
+    protected int run() throws StartException, InterruptedException, IOException {
         if (rate < 1 || (trials != null && trials < 1)) {
-            throw new ParameterException(
-                    command.commandLine(), "--rate and --trials must be at least 1");
+            throw new IllegalArgumentException("--rate and --trials must be at least 1");
         }
-        PrintWriter err = command.commandLine().getErr();
         List<Staleness> results = new ArrayList<>();
-        for (Links link : chosen(command)) {
+        for (Links link : chosen()) {
             Shape shape = new Shape(NODES, link, Fault.QUIET, !async);
-            err.println(shape);
-            err.flush();
+            new Progress(err()).line(shape.toString());
             results.add(new StalenessTrial(plan(link)).run(shape));
         }
         StalenessTable table = new StalenessTable(results, seed);
         StalenessCharts charts = new StalenessCharts(results, seed);
-        tables.write("staleness", command, table::markdown, table::csv, charts.all());
+        tables.write("staleness", table::markdown, table::csv, charts.all());
         return 0;
     }
 
-    private List<Links> chosen(CommandSpec command) {
-        try {
-            return links.isEmpty()
-                    ? List.of(Links.values())
-                    : links.stream().map(Links::labelled).toList();
-        } catch (IllegalArgumentException e) {
-            throw new ParameterException(command.commandLine(), e.getMessage(), e);
-        }
+    private List<Links> chosen() {
+        return links.isEmpty()
+                ? List.of(Links.values())
+                : links.stream().map(Links::labelled).toList();
     }
 
     private StalenessTrial.Plan plan(Links link) {

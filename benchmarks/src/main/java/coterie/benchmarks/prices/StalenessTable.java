@@ -1,18 +1,28 @@
 package coterie.benchmarks.prices;
 
+import static coterie.benchmarks.harness.Formats.format;
+import static coterie.benchmarks.harness.Formats.number;
+
 import coterie.advice.Wars;
+import coterie.benchmarks.harness.Table;
 import java.io.PrintWriter;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Stale reads, measured and predicted, for a person to read, in Markdown, and as CSV. */
+/** Measured and predicted stale reads, as Markdown tables and CSV. */
 final class StalenessTable {
-
     /** The share of reads that must be fresh: the paper's t-visibility at 99.9 %. */
     private static final double VISIBLE = .999;
 
-    private static final double PERCENT = 100;
+    /** One point of a series, with the predictions of both models for that series. */
+    @SuppressWarnings("ArrayRecordComponent") // rows are never compared
+    private record Row(
+            Shape shape,
+            Staleness.Series series,
+            Staleness.Point point,
+            double @Nullable [] remote,
+            double @Nullable [] coordinated) {}
 
     private final List<Staleness> results;
     private final long seed;
@@ -22,8 +32,18 @@ final class StalenessTable {
         this.seed = seed;
     }
 
-    /** A table for each kind of link. */
+    /** Prints a table for each kind of link, with a row for the first point of each series. */
     void markdown(PrintWriter out) {
+        Table<Row> table =
+                new Table<Row>()
+                        .column("N,R,W", row -> row.series().choice())
+                        .column("reads", "%,d", row -> row.point().reads())
+                        .column("stale right after the write (95 %)", row -> stale(row.point()))
+                        .column("PBS", row -> share(row.remote()))
+                        .column("coordinated", row -> share(row.coordinated()))
+                        .column("99.9 % fresh from, ms", row -> from(row.series()))
+                        .column("PBS", row -> visible(row.remote()))
+                        .column("coordinated", row -> visible(row.coordinated()));
         for (Staleness result : results) {
             Shape shape = result.shape();
             out.printf("%n**%s**%n%n", shape);
@@ -31,35 +51,47 @@ final class StalenessTable {
             out.printf("- link, all else: %s%n", shape.links().others());
             out.println("- one way, measured, p50 and p99.9 in ms: " + oneWay(result.times()));
             out.println();
-            out.println(
-                    "| N,R,W | reads | stale right after the write (95 %) | PBS | coordinated |"
-                            + " 99.9 % fresh from, ms | PBS | coordinated |");
-            out.println("| --- | --- | --- | --- | --- | --- | --- | --- |");
-            for (Staleness.Series series : result.series()) {
-                row(result, series, out);
-            }
+            table.markdown(
+                    result.series().stream().map(one -> rows(result, one).getFirst()).toList(),
+                    out);
         }
-        out.flush();
     }
 
-    private void row(Staleness result, Staleness.Series series, PrintWriter out) {
-        Staleness.Point first = series.points().getFirst();
+    /** Prints a line for each choice and time. */
+    void csv(PrintWriter out) {
+        List<Row> rows = new ArrayList<>();
+        results.forEach(result -> result.series().forEach(one -> rows.addAll(rows(result, one))));
+        new Table<Row>()
+                .column("nodes", row -> row.shape().nodes())
+                .column("links", row -> row.shape().links().label())
+                .column("durability", row -> row.shape().durability())
+                .column("n", row -> row.series().choice().n())
+                .column("r", row -> row.series().choice().r())
+                .column("w", row -> row.series().choice().w())
+                .column("later_ms", "%.2f", row -> row.point().laterMillis())
+                .column("reads", row -> row.point().reads())
+                .column("stale", row -> row.point().stale())
+                .column("stale_share", "%.5f", row -> row.point().staleShare())
+                .column("pbs_stale_share", "%.5f", row -> staleShare(row.remote(), row))
+                .column(
+                        "coordinated_stale_share",
+                        "%.5f",
+                        row -> staleShare(row.coordinated(), row))
+                .csv(rows, out);
+    }
+
+    private List<Row> rows(Staleness result, Staleness.Series series) {
         double[] remote = result.predicted(Wars.Model.REMOTE, series.choice(), seed);
         double[] coordinated = result.predicted(Wars.Model.COORDINATED, series.choice(), seed);
-        double[] confidence = first.confidence();
-        out.printf(
-                Locale.ROOT,
-                "| %s | %,d | %.1f %% (%.1f–%.1f) | %s | %s | %s | %s | %s |%n",
-                series.choice(),
-                first.reads(),
-                PERCENT * first.staleShare(),
-                PERCENT * confidence[0],
-                PERCENT * confidence[1],
-                share(remote),
-                share(coordinated),
-                from(series),
-                visible(remote),
-                visible(coordinated));
+        return series.points().stream()
+                .map(point -> new Row(result.shape(), series, point, remote, coordinated))
+                .toList();
+    }
+
+    private static String stale(Staleness.Point point) {
+        double[] bounds = point.confidence();
+        return format(
+                "%.1f %% (%.1f–%.1f)", 100 * point.staleShare(), 100 * bounds[0], 100 * bounds[1]);
     }
 
     private static String from(Staleness.Series series) {
@@ -69,13 +101,17 @@ final class StalenessTable {
     }
 
     private static String share(double @Nullable [] freshFrom) {
-        return freshFrom == null
-                ? "–"
-                : String.format(Locale.ROOT, "%.1f %%", PERCENT * Wars.staleShare(freshFrom, 0));
+        return freshFrom == null ? "–" : format("%.1f %%", 100 * Wars.staleShare(freshFrom, 0));
     }
 
     private static String visible(double @Nullable [] freshFrom) {
         return freshFrom == null ? "–" : millis(Math.max(0, Wars.quantile(freshFrom, VISIBLE)));
+    }
+
+    private static double staleShare(double @Nullable [] freshFrom, Row row) {
+        return freshFrom == null
+                ? Double.NaN
+                : Wars.staleShare(freshFrom, row.point().laterMillis());
     }
 
     private static String oneWay(OneWay times) {
@@ -93,45 +129,6 @@ final class StalenessTable {
     }
 
     private static String millis(double millis) {
-        return Double.isNaN(millis)
-                ? "–"
-                : String.format(Locale.ROOT, millis < 10 ? "%.2f" : "%.1f", millis);
-    }
-
-    /** A line for each choice and time. */
-    void csv(PrintWriter out) {
-        out.println(
-                "nodes,links,durability,n,r,w,later_ms,reads,stale,stale_share,pbs_stale_share,"
-                        + "coordinated_stale_share");
-        for (Staleness result : results) {
-            Shape shape = result.shape();
-            for (Staleness.Series series : result.series()) {
-                Choice choice = series.choice();
-                double[] remote = result.predicted(Wars.Model.REMOTE, choice, seed);
-                double[] coordinated = result.predicted(Wars.Model.COORDINATED, choice, seed);
-                for (Staleness.Point point : series.points()) {
-                    out.printf(
-                            Locale.ROOT,
-                            "%d,%s,%s,%d,%d,%d,%.2f,%d,%d,%.5f,%.5f,%.5f%n",
-                            shape.nodes(),
-                            shape.links().label(),
-                            shape.synced() ? "sync" : "async",
-                            choice.n(),
-                            choice.r(),
-                            choice.w(),
-                            point.laterMillis(),
-                            point.reads(),
-                            point.stale(),
-                            point.staleShare(),
-                            staleShare(remote, point),
-                            staleShare(coordinated, point));
-                }
-            }
-        }
-        out.flush();
-    }
-
-    private static double staleShare(double @Nullable [] freshFrom, Staleness.Point point) {
-        return freshFrom == null ? Double.NaN : Wars.staleShare(freshFrom, point.laterMillis());
+        return number(millis < 10 ? "%.2f" : "%.1f", millis, "–");
     }
 }

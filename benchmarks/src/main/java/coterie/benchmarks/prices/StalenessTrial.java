@@ -90,7 +90,7 @@ final class StalenessTrial {
         int slots = plan.choices().size() * plan.laterMillis().size();
         AtomicIntegerArray reads = new AtomicIntegerArray(slots);
         AtomicIntegerArray stale = new AtomicIntegerArray(slots);
-        try (StandingCluster cluster = StandingCluster.start(shape, List.of(), 1, hops);
+        try (InProcessCluster cluster = InProcessCluster.start(shape, List.of(), 1, hops);
                 DelayLine later = new DelayLine()) {
             pace(cluster, later, warmUp(), reads, stale);
             hops.record();
@@ -139,7 +139,7 @@ final class StalenessTrial {
     }
 
     private void pace(
-            StandingCluster cluster,
+            InProcessCluster cluster,
             DelayLine line,
             List<Trial> trials,
             AtomicIntegerArray reads,
@@ -159,7 +159,7 @@ final class StalenessTrial {
     }
 
     private void begin(
-            StandingCluster cluster,
+            InProcessCluster cluster,
             DelayLine line,
             Trial trial,
             AtomicIntegerArray reads,
@@ -203,7 +203,7 @@ final class StalenessTrial {
                         });
     }
 
-    private static KeyValueStore entry(StandingCluster cluster, int node) {
+    private static KeyValueStore entry(InProcessCluster cluster, int node) {
         return Objects.requireNonNull(cluster.entry(new NodeId("n" + (node + 1))));
     }
 

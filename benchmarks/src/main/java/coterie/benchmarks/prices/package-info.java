@@ -5,7 +5,7 @@
  * <p>Read {@link coterie.benchmarks.prices.Choice} and {@link coterie.benchmarks.prices.Shape}
  * first, then {@link coterie.benchmarks.prices.Links} and {@link
  * coterie.benchmarks.prices.DelayedWires} for what is put between the nodes, {@link
- * coterie.benchmarks.prices.StandingCluster} and {@link coterie.benchmarks.prices.RequestPrices}
+ * coterie.benchmarks.prices.InProcessCluster} and {@link coterie.benchmarks.prices.RequestPrices}
  * for what is measured, and {@link coterie.benchmarks.prices.PriceList} for how often.
  *
  * <p>It must not know how nodes do their work: it gives them links, asks them as clients do, and

@@ -1,16 +1,11 @@
 package coterie.benchmarks.repair;
 
+import coterie.benchmarks.harness.BenchmarkCommand;
+import coterie.benchmarks.harness.Table;
 import java.io.PrintWriter;
 import java.util.List;
-import java.util.Locale;
-import java.util.Objects;
-import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code ./coterie bench exchange}. */
 @Command(
@@ -26,9 +21,7 @@ import picocli.CommandLine.Spec;
                     + " of heap: COTERIE_JAVA_OPTS=-Xmx3g."
         },
         footer = "coterie bench exchange --keys 100000 --differing 10")
-public final class ExchangeCommand implements Callable<Integer> {
-
-    @Spec private @Nullable CommandSpec spec;
+public final class ExchangeCommand extends BenchmarkCommand {
 
     @Option(
             names = "--keys",
@@ -57,57 +50,47 @@ public final class ExchangeCommand implements Callable<Integer> {
     public ExchangeCommand() {}
 
     @Override
-    public Integer call() {
-        CommandSpec command = Objects.requireNonNull(spec);
+    protected int run() {
         int fewest = keys.stream().mapToInt(Integer::intValue).min().orElse(0);
         if (valueBytes < 0
                 || fewest < 1
                 || differing.stream().anyMatch(count -> count < 0 || count > fewest)) {
-            throw new ParameterException(
-                    command.commandLine(),
+            throw new IllegalArgumentException(
                     "--keys must be at least 1, --value-bytes at least 0, --differing 0 to --keys");
         }
-        print(command.commandLine().getOut());
+        print(out());
         return 0;
     }
 
+    /** A round, and the round between equal replicas that it is compared with. */
+    private record Row(ExchangeCost cost, ExchangeCost equal) {}
+
     private void print(PrintWriter out) {
-        out.printf(
-                "%9s %9s %9s %9s %11s %10s %10s %10s %11s %9s%n",
-                "keys",
-                "differing",
-                "repaired",
-                "messages",
-                "bytes",
-                "trees",
-                "versions",
-                "objects",
-                "records",
-                "per key");
+        Table<Row> table =
+                new Table<Row>()
+                        .column("keys", 9, "%,d", row -> row.cost().keys())
+                        .column("differing", 9, "%,d", row -> row.cost().differing())
+                        .column("repaired", 9, "%,d", row -> row.cost().repaired())
+                        .column("messages", 9, "%,d", row -> row.cost().messages())
+                        .column("bytes", 11, "%,d", row -> row.cost().bytes())
+                        .column("trees", 10, "%,d", row -> row.cost().treeBytes())
+                        .column("versions", 10, "%,d", row -> row.cost().versionBytes())
+                        .column("objects", 10, "%,d", row -> row.cost().objectBytes())
+                        .column("records", 11, "%,d", row -> row.cost().differingBytes())
+                        .column(
+                                "per key",
+                                9,
+                                "%,.0f",
+                                row -> row.cost().bytesPerDifference(row.equal()));
+        table.text(List.of(), out);
         for (int count : keys) {
             TwoReplicas replicas = new TwoReplicas(valueBytes);
             replicas.fill(count);
             ExchangeCost equal = replicas.round(0);
             for (int different : differing) {
-                print(different == 0 ? equal : replicas.round(different), equal, out);
+                table.textRow(
+                        new Row(different == 0 ? equal : replicas.round(different), equal), out);
             }
         }
-    }
-
-    private static void print(ExchangeCost cost, ExchangeCost equal, PrintWriter out) {
-        out.printf(
-                Locale.ROOT,
-                "%,9d %,9d %,9d %,9d %,11d %,10d %,10d %,10d %,11d %,9.0f%n",
-                cost.keys(),
-                cost.differing(),
-                cost.repaired(),
-                cost.messages(),
-                cost.bytes(),
-                cost.treeBytes(),
-                cost.versionBytes(),
-                cost.objectBytes(),
-                cost.differingBytes(),
-                cost.bytesPerDifference(equal));
-        out.flush();
     }
 }

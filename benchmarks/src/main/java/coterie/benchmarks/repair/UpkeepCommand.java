@@ -1,29 +1,22 @@
 package coterie.benchmarks.repair;
 
+import coterie.benchmarks.harness.BenchmarkCommand;
+import coterie.benchmarks.harness.Runs;
+import coterie.benchmarks.harness.Table;
+import coterie.benchmarks.harness.TempDirectory;
 import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
 import coterie.storage.core.Engine;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.lmdb.DataFolder;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
-import java.util.Objects;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.ToDoubleFunction;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code ./coterie bench upkeep}. */
 @Command(
@@ -37,11 +30,9 @@ import picocli.CommandLine.Spec;
             "The first half of the runs is warm-up."
         },
         footer = "coterie bench upkeep --keys 5000")
-public final class UpkeepCommand implements Callable<Integer> {
+public final class UpkeepCommand extends BenchmarkCommand {
     private static final double NANOS_PER_MICRO = 1e3;
     private static final double PERCENT = 100;
-
-    @Spec private @Nullable CommandSpec spec;
 
     @Option(
             names = "--keys",
@@ -75,19 +66,14 @@ public final class UpkeepCommand implements Callable<Integer> {
     public UpkeepCommand() {}
 
     @Override
-    public Integer call() throws IOException, InterruptedException {
-        CommandSpec command = Objects.requireNonNull(spec);
+    protected int run() throws IOException, InterruptedException {
         if (keys < 1 || valueBytes < 0 || writes < 1 || turns < 2) {
-            throw new ParameterException(
-                    command.commandLine(),
+            throw new IllegalArgumentException(
                     "--keys and --writes must be at least 1, --turns at least 2,"
                             + " --value-bytes at least 0");
         }
-        Path folder = Files.createTempDirectory("coterie-upkeep-");
-        try {
-            print(measure(folder), command.commandLine().getOut());
-        } finally {
-            delete(folder);
+        try (TempDirectory directory = TempDirectory.create()) {
+            print(new Runs<>(measure(directory.path())));
         }
         return 0;
     }
@@ -111,34 +97,19 @@ public final class UpkeepCommand implements Callable<Integer> {
         }
     }
 
-    private static void print(List<UpkeepTrial.Took> took, PrintWriter out) {
-        out.printf("%-22s %9s %9s %9s%n", "for each write", "median", "least", "greatest");
-        print("shard's threads, µs", took, turn -> turn.writerNanos() / NANOS_PER_MICRO, out);
-        print("upkeep alone, µs", took, turn -> turn.upkeepNanos() / NANOS_PER_MICRO, out);
-        print("upkeep adds, %", took, turn -> PERCENT * turn.share(), out);
-        out.flush();
-    }
+    private record Row(String name, ToDoubleFunction<UpkeepTrial.Took> figure) {}
 
-    private static void print(
-            String what,
-            List<UpkeepTrial.Took> took,
-            ToDoubleFunction<UpkeepTrial.Took> figure,
-            PrintWriter out) {
-        double[] sorted = took.stream().mapToDouble(figure).sorted().toArray();
-        out.printf(
-                Locale.ROOT,
-                "%-22s %9.2f %9.2f %9.2f%n",
-                what,
-                sorted[sorted.length / 2],
-                sorted[0],
-                sorted[sorted.length - 1]);
-    }
-
-    private static void delete(Path folder) throws IOException {
-        try (Stream<Path> files = Files.walk(folder)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
-            }
-        }
+    private void print(Runs<UpkeepTrial.Took> runs) {
+        List<Row> rows =
+                List.of(
+                        new Row("shard's threads, µs", run -> run.writerNanos() / NANOS_PER_MICRO),
+                        new Row("upkeep alone, µs", run -> run.upkeepNanos() / NANOS_PER_MICRO),
+                        new Row("upkeep adds, %", run -> PERCENT * run.share()));
+        new Table<Row>()
+                .column("for each write", -22, "%s", Row::name)
+                .column("median", 9, "%.2f", row -> runs.upperMedian(row.figure()))
+                .column("least", 9, "%.2f", row -> runs.min(row.figure()))
+                .column("greatest", 9, "%.2f", row -> runs.max(row.figure()))
+                .text(rows, out());
     }
 }

@@ -1,6 +1,6 @@
 package coterie.benchmarks.report;
 
-import coterie.benchmarks.prices.TableOptions;
+import coterie.benchmarks.harness.TableOptions;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;

@@ -1,19 +1,18 @@
 package coterie.benchmarks.report;
 
+import coterie.benchmarks.harness.BenchmarkCommand;
+import coterie.benchmarks.harness.LauncherOption;
+import coterie.benchmarks.load.ProcessCluster;
 import coterie.benchmarks.simulation.Commit;
 import java.io.IOException;
-import java.io.PrintWriter;
+import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
-import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code ./coterie bench report}. */
 @Command(
@@ -28,8 +27,9 @@ import picocli.CommandLine.Spec;
             "If one part fails, the others still run."
         },
         footer = "coterie bench report --short --output measured")
-public final class ReportCommand implements Callable<Integer> {
-    @Spec private @Nullable CommandSpec spec;
+public final class ReportCommand extends BenchmarkCommand {
+    /** How long a benchmark may take to end its own processes. */
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
 
     @Option(
             names = "--output",
@@ -61,33 +61,23 @@ public final class ReportCommand implements Callable<Integer> {
     @Option(names = "--plan", description = "Print the plan without measuring.")
     private boolean isPlan;
 
-    @Option(
-            names = "--launcher",
-            split = ",",
-            paramLabel = "WORD",
-            defaultValue = "./coterie",
-            description = "The command that runs Coterie, with commas between its words.")
-    private List<String> launcher = List.of();
+    @Mixin private final LauncherOption launcher = new LauncherOption();
 
     /** Made by the command line. */
     public ReportCommand() {}
 
     @Override
-    public Integer call() throws IOException, InterruptedException {
-        CommandSpec command = Objects.requireNonNull(spec);
-        PrintWriter err = command.commandLine().getErr();
+    protected int run() throws IOException, InterruptedException {
         List<Chapter> all = Chapter.all(isShort);
-        List<Chapter> chosen = chosen(command, all);
+        List<Chapter> chosen = chosen(all);
         String commit = Commit.current();
         if (commit.endsWith("-dirty") && !isDirtyAllowed && !isPlan) {
-            throw new ParameterException(
-                    command.commandLine(),
+            throw new IllegalArgumentException(
                     "sources differ from commit %s, so the results could not be reproduced; commit them, or use"
                                     .formatted(commit.replace("-dirty", ""))
                             + " --dirty");
         }
-        Report report =
-                new Report(output, commit, new LaunchedProcess(launcher), System::nanoTime, err);
+        Report report = new Report(output, commit, this::launch, System::nanoTime, err());
         List<Chapter> missing = isAgain ? chosen : report.missing(chosen);
         report.announce(missing);
         if (isPlan) {
@@ -95,18 +85,40 @@ public final class ReportCommand implements Callable<Integer> {
         }
         List<String> failed = report.measure(missing, all);
         if (!failed.isEmpty()) {
-            err.println("failed: " + String.join(", ", failed));
-            return 1;
+            return fail("failed: " + String.join(", ", failed));
         }
         return 0;
     }
 
-    private List<Chapter> chosen(CommandSpec command, List<Chapter> all) {
+    /** Runs one benchmark. Its progress goes to standard error, and its tables to its files. */
+    private int launch(List<String> arguments) throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(launcher.words());
+        command.addAll(arguments);
+        Process process =
+                new ProcessBuilder(command)
+                        .redirectOutput(Redirect.DISCARD)
+                        .redirectError(Redirect.INHERIT)
+                        .start();
+        process.getOutputStream().close();
+        Runnable stop =
+                () -> {
+                    process.destroy();
+                    ProcessCluster.awaitExit(process, STOP_TIMEOUT);
+                };
+        // The hook is never removed: there are few, and it does nothing once the process has ended.
+        Runtime.getRuntime().addShutdownHook(new Thread(stop));
+        try {
+            return process.waitFor();
+        } finally {
+            stop.run();
+        }
+    }
+
+    private List<Chapter> chosen(List<Chapter> all) {
         List<String> unknown = new ArrayList<>(only);
         all.forEach(chapter -> unknown.remove(chapter.name()));
         if (!unknown.isEmpty()) {
-            throw new ParameterException(
-                    command.commandLine(),
+            throw new IllegalArgumentException(
                     "--only '%s' is not one of %s"
                             .formatted(
                                     unknown.getFirst(), all.stream().map(Chapter::name).toList()));

@@ -2,28 +2,25 @@ package coterie.benchmarks.growth;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.benchmarks.harness.CommandRunner;
 import coterie.benchmarks.load.QuickLauncher;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import picocli.CommandLine;
 
 @Tag("ci")
 class GrowthCommandTest {
-    private final StringWriter out = new StringWriter();
-    private final StringWriter err = new StringWriter();
+    private final CommandRunner command = new CommandRunner(GrowthCommand::new);
 
     @Test
     void readsAndWritesArePricedWhileTheNumberOfSiblingsStaysAsItWasLoaded(@TempDir Path folder)
             throws IOException {
         int status =
-                run(
+                command.run(
                         "--launcher=" + String.join(",", QuickLauncher.words()),
                         "--only=siblings",
                         "--values=1,3",
@@ -31,7 +28,7 @@ class GrowthCommandTest {
                         "--runs=2",
                         "--clients=4",
                         "--output=" + folder);
-        assertThat(status).as(err.toString()).isZero();
+        assertThat(status).as(command.err()).isZero();
         List<String> lines = Files.readAllLines(folder.resolve("growth.csv"));
         assertThat(lines).hasSize(1 + 2 * Request.values().length);
         assertThat(figure(lines, "siblings,1", "bytes_read")).isEqualTo(100);
@@ -46,19 +43,19 @@ class GrowthCommandTest {
 
     @Test
     void wrongUsageIsNamed() {
-        assertThat(run("--only=weather")).isEqualTo(2);
-        assertThat(run("--values=1,2")).isEqualTo(2);
-        assertThat(run("--only=nodes", "--values=2")).isEqualTo(2);
-        assertThat(run("--only=partitions", "--values=63")).isEqualTo(2);
-        assertThat(run("--only=siblings", "--values=101")).isEqualTo(2);
-        assertThat(run("--runs=0")).isEqualTo(2);
-        assertThat(err.toString()).contains("'weather'", "2 nodes: 3 to", "101 siblings", "--runs");
+        assertThat(command.run("--only=weather")).isEqualTo(2);
+        assertThat(command.run("--values=1,2")).isEqualTo(2);
+        assertThat(command.run("--only=nodes", "--values=2")).isEqualTo(2);
+        assertThat(command.run("--only=partitions", "--values=63")).isEqualTo(2);
+        assertThat(command.run("--only=siblings", "--values=101")).isEqualTo(2);
+        assertThat(command.run("--runs=0")).isEqualTo(2);
+        assertThat(command.err()).contains("'weather'", "2 nodes: 3 to", "101 siblings", "--runs");
     }
 
     @Test
     void aClusterThatDoesNotStartIsReported() {
-        assertThat(run("--launcher=false", "--only=bytes", "--values=1")).isEqualTo(1);
-        assertThat(err.toString()).contains("the cluster has ended");
+        assertThat(command.run("--launcher=false", "--only=bytes", "--values=1")).isEqualTo(1);
+        assertThat(command.err()).contains("the cluster has ended");
     }
 
     /** Of the reads from a quorum. */
@@ -71,12 +68,5 @@ class GrowthCommandTest {
                         .findFirst()
                         .orElseThrow();
         return Double.parseDouble(line.split(",", -1)[index]);
-    }
-
-    private int run(String... options) {
-        return new CommandLine(new GrowthCommand())
-                .setOut(new PrintWriter(out))
-                .setErr(new PrintWriter(err))
-                .execute(options);
     }
 }

@@ -20,7 +20,7 @@ class KeyspaceTest {
 
     @Test
     void aKeyIsWrittenBlindlyOnceForEachSibling() {
-        Keyspace.Loading loading = loading(new Keyspace(new Contents(1, 2, 10)));
+        Loading loading = loading(new Keyspace(new Contents(1, 2, 10)));
         Workload client = loading.share();
         for (int sibling = 1; sibling <= 2; sibling++) {
             Operation write = next(client);
@@ -47,14 +47,14 @@ class KeyspaceTest {
 
     @Test
     void aKeyThatFailsTooOftenIsGivenUp() {
-        Keyspace.Loading loading = loading(new Keyspace(new Contents(1, 1, 10)));
+        Loading loading = loading(new Keyspace(new Contents(1, 1, 10)));
         Workload client = loading.share();
         int attempts = 0;
         for (Operation next = client.next(); next != null; next = client.next()) {
             client.answered(next, new Answer(503, 0, null, "not-ready"));
             attempts++;
         }
-        assertThat(attempts).isEqualTo(Keyspace.MAX_ATTEMPTS);
+        assertThat(attempts).isEqualTo(Loading.MAX_ATTEMPTS);
         assertThat(loading.givenUp()).isEqualTo(1);
     }
 
@@ -116,8 +116,8 @@ class KeyspaceTest {
         return Objects.requireNonNull(client.next());
     }
 
-    private static Keyspace.Loading loading(Keyspace keyspace) {
-        return keyspace.new Loading(new LoadingOrder("b", 1, 64));
+    private static Loading loading(Keyspace keyspace) {
+        return keyspace.loading(new LoadingOrder("b", 1, 64));
     }
 
     private static Answer written(@Nullable String context) {

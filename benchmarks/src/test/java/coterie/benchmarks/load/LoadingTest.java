@@ -11,7 +11,7 @@ class LoadingTest {
     private static final Answer FAILED = new Answer(503, 60, null, "quorum-not-met");
 
     private final @Nullable String[] contexts = new @Nullable String[2];
-    private final Loading loading = new Loading(contexts, 4, false);
+    private final Loading loading = Loading.ofValues(contexts, 4, false, key -> key);
     private final Workload client = loading.share();
 
     @Test
@@ -59,7 +59,7 @@ class LoadingTest {
 
     @Test
     void keysThatNobodyWroteAreWrittenAtOnceAndReadOnlyAfterAFailure() {
-        Workload fresh = new Loading(contexts, 4, true).share();
+        Workload fresh = Loading.ofValues(contexts, 4, true, key -> key).share();
         assertThat(fresh.next()).isEqualTo(Operation.write(0, null));
         fresh.answered(Operation.write(0, null), FAILED);
         assertThat(fresh.next()).isEqualTo(Operation.read(0));

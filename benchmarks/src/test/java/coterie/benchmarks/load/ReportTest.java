@@ -9,7 +9,6 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;
 import java.util.List;
-import java.util.OptionalDouble;
 import org.junit.jupiter.api.Test;
 
 class ReportTest {
@@ -52,12 +51,12 @@ class ReportTest {
                                 result("w=3", 2, 70),
                                 result("w=1", 3, 104),
                                 result("w=3", 3, 52)));
-        assertThat(summaries).extracting(Summary::variant).containsExactly("w=1", "w=3");
+        assertThat(summaries).extracting(Summary::name).containsExactly("w=1", "w=3");
         assertThat(summaries.getFirst().median(RunResult::throughput)).isEqualTo(52);
         assertThat(summaries.getFirst().spread()).isEqualTo(10.0 / 52);
         assertThat(summaries.getLast().ratioTo(summaries.getFirst())).isEqualTo(0.5);
-        assertThat(summaries.getFirst().serverMicros()).hasValue(7);
-        assertThat(summaries.getFirst().generatorMicros()).isEmpty();
+        assertThat(summaries.getFirst().serverMicros()).isEqualTo(7);
+        assertThat(summaries.getFirst().generatorMicros()).isNaN();
     }
 
     @Test
@@ -68,7 +67,7 @@ class ReportTest {
 
     @Test
     void theTableShowsThroughputLatencyAndFailures() {
-        assertThat(print(Report.Format.table))
+        assertThat(print(LoadReport.Format.table))
                 .isEqualTo(
                         """
 
@@ -84,7 +83,7 @@ class ReportTest {
 
     @Test
     void csvHasALineForEachRunAndKindOfOperation() {
-        assertThat(print(Report.Format.csv).lines())
+        assertThat(print(LoadReport.Format.csv).lines())
                 .containsExactly(
                         "variant,run,operation,seconds,operations,per_second,p50_us,p90_us,p99_us,p99.9_us,max_us,"
                                 + "siblings,absent,run_failures,run_server_us_per_op,run_client_us_per_op",
@@ -94,7 +93,7 @@ class ReportTest {
 
     @Test
     void jsonHasThePlanTheRunsAndTheVariants() throws IOException {
-        JsonNode document = new ObjectMapper().readTree(print(Report.Format.json));
+        JsonNode document = new ObjectMapper().readTree(print(LoadReport.Format.json));
         assertThat(document.at("/plan/keys").intValue()).isEqualTo(10);
         assertThat(document.at("/runs/0/read/operations").intValue()).isEqualTo(1_000);
         assertThat(document.at("/runs/0/read/p99").doubleValue()).isBetween(990.0, 991.0);
@@ -104,18 +103,17 @@ class ReportTest {
         assertThat(document.at("/variants/0/ratio").doubleValue()).isEqualTo(1);
     }
 
-    private static String print(Report.Format format) {
+    private static String print(LoadReport.Format format) {
         RunResult result = result("w=1", 1, 1_000);
         result.tally().failed("503 quorum-not-met");
         result.tally().failed("503 quorum-not-met");
         StringWriter printed = new StringWriter();
-        format.report().print(PLAN, List.of(result), new PrintWriter(printed));
+        new LoadReport(PLAN, List.of(result)).print(format, new PrintWriter(printed));
         return printed.toString();
     }
 
     private static RunResult result(String variant, int run, int reads) {
-        return new RunResult(
-                variant, run, 2, tally(reads), OptionalDouble.of(7), OptionalDouble.empty());
+        return new RunResult(variant, run, 2, tally(reads), 7, Double.NaN);
     }
 
     /** As many reads as are asked for, of 1 µs, 2 µs and so on; the first of them of siblings. */

@@ -3,12 +3,12 @@ package coterie.benchmarks.outside;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import coterie.benchmarks.harness.Progress;
 import coterie.benchmarks.load.CpuTime;
 import coterie.benchmarks.load.Endpoint;
 import coterie.benchmarks.load.FakeCluster;
 import coterie.benchmarks.load.KeyDistribution;
 import coterie.benchmarks.load.Mix;
-import coterie.benchmarks.load.Progress;
 import coterie.benchmarks.load.Routing;
 import coterie.benchmarks.load.Subject;
 import java.io.IOException;

@@ -3,12 +3,12 @@ package coterie.benchmarks.outside;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.benchmarks.harness.Progress;
 import coterie.benchmarks.load.KeyDistribution;
 import coterie.benchmarks.load.Mix;
-import coterie.benchmarks.load.Progress;
+import coterie.benchmarks.load.ProcessCluster;
 import coterie.benchmarks.load.QuickLauncher;
 import coterie.benchmarks.load.RateProfile;
-import coterie.benchmarks.load.ServeProcesses;
 import coterie.benchmarks.load.Tally;
 import coterie.benchmarks.load.Variant;
 import java.io.IOException;
@@ -46,7 +46,7 @@ class OverloadMemoryTest {
                         KeyDistribution.Name.uniform,
                         1,
                         new Progress(new PrintWriter(Writer.nullWriter())));
-        try (ServeProcesses cluster = ServeProcesses.start(ground.nodes());
+        try (ProcessCluster cluster = ground.startNodes();
                 ScheduledExecutorService sampler = Executors.newSingleThreadScheduledExecutor()) {
             Ground.Case load =
                     ground.load(

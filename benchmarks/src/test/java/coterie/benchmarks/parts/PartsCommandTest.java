@@ -2,6 +2,8 @@ package coterie.benchmarks.parts;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.benchmarks.harness.CommandRunner;
+import coterie.benchmarks.harness.Runs;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;
@@ -17,7 +19,6 @@ import org.openjdk.jmh.runner.options.ChainedOptionsBuilder;
 import org.openjdk.jmh.runner.options.OptionsBuilder;
 import org.openjdk.jmh.runner.options.TimeValue;
 import org.openjdk.jmh.runner.options.VerboseMode;
-import picocli.CommandLine;
 
 /** Runs one case of each part that touches disks or sockets, so that none rots. */
 @Tag("ci")
@@ -54,13 +55,12 @@ class PartsCommandTest {
 
     @Test
     void theCommandMakesATableOfThem() {
-        int status =
-                new CommandLine(new PartsCommand())
-                        .setOut(new PrintWriter(out))
-                        .setErr(new PrintWriter(new StringWriter()))
-                        .execute("--only=PreferenceList", "--in-process", "--short", "--runs=1");
+        CommandRunner command = new CommandRunner(PartsCommand::new);
+
+        int status = command.run("--only=PreferenceList", "--in-process", "--short", "--runs=1");
+
         assertThat(status).isZero();
-        assertThat(out.toString())
+        assertThat(command.out())
                 .contains("- commit: ", "- machine: ")
                 .contains("| PreferenceList.list | members=3 |");
     }
@@ -72,10 +72,11 @@ class PartsCommandTest {
                 new PartsTable(
                         Map.of(
                                 part,
-                                List.of(
-                                        new Part.Figure(2500, 16),
-                                        new Part.Figure(2000, 16),
-                                        new Part.Figure(2100, 24))));
+                                new Runs<>(
+                                        List.of(
+                                                new Part.Figure(2500, 16),
+                                                new Part.Figure(2000, 16),
+                                                new Part.Figure(2100, 24)))));
         table.markdown(new PrintWriter(out));
         table.csv(new PrintWriter(out));
         assertThat(out.toString())

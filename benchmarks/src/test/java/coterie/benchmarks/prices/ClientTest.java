@@ -20,8 +20,8 @@ class ClientTest {
     @Test
     void writesThatFailLeaveNoSiblingsToOtherNeeds() throws Exception {
         Shape shape = new Shape(3, Links.NONE, Fault.DEAD, false);
-        try (StandingCluster cluster =
-                StandingCluster.start(shape, List.of(TWO, ALL), 1, Crossings.UNHEEDED)) {
+        try (InProcessCluster cluster =
+                InProcessCluster.start(shape, List.of(TWO, ALL), 1, Crossings.UNHEEDED)) {
             Client client = new Client(cluster, 0, 1);
             for (int i = 0; i < WRITES; i++) {
                 assertThat(client.write(ALL, Quorum.Kind.SLOPPY)).isFalse();
@@ -32,7 +32,7 @@ class ClientTest {
         }
     }
 
-    private static int versions(StandingCluster cluster, Need need) throws Exception {
+    private static int versions(InProcessCluster cluster, Need need) throws Exception {
         CompletableFuture<ReadOutcome> read = new CompletableFuture<>();
         cluster.entries()
                 .getFirst()

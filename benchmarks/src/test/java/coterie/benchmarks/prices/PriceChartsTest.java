@@ -8,6 +8,7 @@ import coterie.benchmarks.charts.Chart;
 import coterie.benchmarks.charts.LineChart;
 import coterie.benchmarks.charts.Reading;
 import coterie.benchmarks.charts.Series;
+import coterie.benchmarks.harness.Runs;
 import coterie.replication.api.Quorum;
 import java.util.HashMap;
 import java.util.List;
@@ -90,23 +91,23 @@ class PriceChartsTest {
         return (BarChart) Objects.requireNonNull(charts.get(name));
     }
 
-    private Map<Case, Price> prices() {
-        Map<Case, Price> prices = new HashMap<>();
+    private Map<Case, Runs<Price>> prices() {
+        Map<Case, Runs<Price>> prices = new HashMap<>();
         for (PriceList.Part part : parts) {
             boolean fails = part.equals(DEAD);
             for (Case one : part.cases()) {
                 boolean isWrite = one.request() == Case.Request.WRITE;
-                prices.put(one, fails && isWrite ? new Price(List.of(run(0))) : price());
+                prices.put(one, fails && isWrite ? new Runs<>(List.of(run(0))) : price());
             }
         }
         return prices;
     }
 
-    private static Price price() {
-        return new Price(List.of(run(100), run(80), run(110)));
+    private static Runs<Price> price() {
+        return new Runs<>(List.of(run(100), run(80), run(110)));
     }
 
-    private static Price.Run run(double perSecond) {
-        return new Price.Run(perSecond, perSecond == 0 ? 1 : 0, 1000, 1, 2, 3);
+    private static Price run(double perSecond) {
+        return new Price(perSecond, perSecond == 0 ? 1 : 0, 1000, 1, 2, 3);
     }
 }

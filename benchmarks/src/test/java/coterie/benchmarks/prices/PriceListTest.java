@@ -2,6 +2,8 @@ package coterie.benchmarks.prices;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.benchmarks.harness.Progress;
+import coterie.benchmarks.harness.Runs;
 import coterie.replication.api.Quorum;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -24,13 +26,14 @@ class PriceListTest {
         PriceList.Part part =
                 new PriceList.Part(
                         new Shape(3, Links.LNKD_SSD, Fault.SLOW, true), Quorum.Kind.STRICT);
-        Map<Case, Price> prices =
-                new PriceList(moment, new PrintWriter(new StringWriter())).measure(List.of(part));
+        Map<Case, Runs<Price>> prices =
+                new PriceList(moment, new Progress(new PrintWriter(new StringWriter())))
+                        .measure(List.of(part));
         assertThat(prices).containsOnlyKeys(part.cases()).hasSize(14);
         assertThat(prices.values())
                 .allSatisfy(price -> {
-                    assertThat(price.median(Price.Run::perSecond)).isPositive();
-                    assertThat(price.median(Price.Run::failedShare)).isZero();
+                    assertThat(price.median(Price::perSecond)).isPositive();
+                    assertThat(price.median(Price::failedShare)).isZero();
                 });
         new PriceTable(List.of(part), prices).markdown(new PrintWriter(out));
         assertThat(out.toString())
@@ -53,23 +56,23 @@ class PriceListTest {
 
     @Test
     void aFigureIsTheMedianOfItsRunsWithTheirSpread() {
-        Price price = new Price(List.of(run(100, 3), run(80, 5), run(110, Double.NaN)));
-        assertThat(price.median(Price.Run::perSecond)).isEqualTo(100);
-        assertThat(price.spread(Price.Run::perSecond)).isEqualTo(.3);
-        assertThat(price.median(Price.Run::p999)).isNaN();
+        Runs<Price> price = new Runs<>(List.of(run(100, 3), run(80, 5), run(110, Double.NaN)));
+        assertThat(price.median(Price::perSecond)).isEqualTo(100);
+        assertThat(price.spread(Price::perSecond)).isEqualTo(.3);
+        assertThat(price.strictMedian(Price::p999)).isNaN();
     }
 
     @Test
     void whatNeverSucceededHasNoPrice() {
         PriceList.Part part =
                 new PriceList.Part(new Shape(5, Links.NONE, Fault.DEAD, true), Quorum.Kind.STRICT);
-        Price price = new Price(List.of(new Price.Run(0, 1, 10, 1, 1, 1)));
-        Map<Case, Price> prices = Map.of(part.cases().getFirst(), price);
+        Runs<Price> price = new Runs<>(List.of(new Price(0, 1, 10, 1, 1, 1)));
+        Map<Case, Runs<Price>> prices = Map.of(part.cases().getFirst(), price);
         new PriceTable(List.of(part), prices).markdown(new PrintWriter(out));
         assertThat(out.toString()).contains("| 5,3,3 | yes | 0 | | | all |");
     }
 
-    private static Price.Run run(double perSecond, double p999) {
-        return new Price.Run(perSecond, 0, 1000, 1, 2, p999);
+    private static Price run(double perSecond, double p999) {
+        return new Price(perSecond, 0, 1000, 1, 2, p999);
     }
 }

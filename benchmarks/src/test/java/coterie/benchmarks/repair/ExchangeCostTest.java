@@ -2,12 +2,10 @@ package coterie.benchmarks.repair;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.PrintWriter;
-import java.io.StringWriter;
+import coterie.benchmarks.harness.CommandRunner;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import picocli.CommandLine;
 
 /** What an exchange costs grows with what differs, and not with what there is. */
 @Tag("ci")
@@ -71,12 +69,9 @@ class ExchangeCostTest {
 
     @Test
     void theCommandPrintsALineForEachSize() {
-        StringWriter out = new StringWriter();
-        int status =
-                new CommandLine(new ExchangeCommand())
-                        .setOut(new PrintWriter(out))
-                        .execute("--keys=100,200", "--differing=0,10");
-        assertThat(status).isZero();
-        assertThat(out.toString().lines()).hasSize(1 + 2 * 2);
+        CommandRunner command = new CommandRunner(ExchangeCommand::new);
+
+        assertThat(command.run("--keys=100,200", "--differing=0,10")).isZero();
+        assertThat(command.out().lines()).hasSize(1 + 2 * 2);
     }
 }

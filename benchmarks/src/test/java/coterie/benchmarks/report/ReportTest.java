@@ -2,7 +2,7 @@ package coterie.benchmarks.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.benchmarks.prices.TableOptions;
+import coterie.benchmarks.harness.TableOptions;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

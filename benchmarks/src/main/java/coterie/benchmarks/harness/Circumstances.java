@@ -1,4 +1,4 @@
-package coterie.benchmarks.prices;
+package coterie.benchmarks.harness;
 
 import coterie.benchmarks.simulation.Commit;
 import java.io.IOException;
@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  * All that a figure needs beside it, if it is to mean anything later: the machine, the build and
  * the command.
  */
-public final class Circumstances {
+final class Circumstances {
 
     private Circumstances() {}
 
@@ -27,7 +27,7 @@ public final class Circumstances {
      *
      * @param command as it would be typed
      */
-    public static List<String> of(String command) throws InterruptedException {
+    static List<String> of(String command) throws InterruptedException {
         Runtime runtime = Runtime.getRuntime();
         return List.of(
                 "command: " + command,

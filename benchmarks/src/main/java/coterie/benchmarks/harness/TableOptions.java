@@ -1,4 +1,4 @@
-package coterie.benchmarks.prices;
+package coterie.benchmarks.harness;
 
 import coterie.benchmarks.charts.Chart;
 import java.io.IOException;
@@ -9,14 +9,20 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** Where a benchmark's tables go. */
 public final class TableOptions {
+    @Spec(Spec.Target.MIXEE)
+    private @Nullable CommandSpec spec;
+
     @Option(
             names = "--output",
             paramLabel = "DIR",
@@ -43,44 +49,28 @@ public final class TableOptions {
     }
 
     /**
-     * Prints the circumstances and the table, and writes both, and the CSV, where that was asked.
-     *
-     * @param name of the files, without their endings
-     * @param command that was given
-     */
-    public void write(
-            String name,
-            CommandSpec command,
-            Consumer<PrintWriter> markdown,
-            Consumer<PrintWriter> csv)
-            throws IOException, InterruptedException {
-        write(name, command, markdown, csv, Map.of());
-    }
-
-    /**
      * Prints the circumstances and the table, and writes both, the CSV, and the charts, where that
      * was asked. The Markdown shows the charts below the tables. It is written last: where it names
      * a commit, all of the files are of that commit.
      *
      * @param name of the files, without their endings
-     * @param command that was given
      * @param charts by what stands behind {@code name-} in the names of their files, in the order
      *     in which they are shown
      */
     public void write(
             String name,
-            CommandSpec command,
             Consumer<PrintWriter> markdown,
             Consumer<PrintWriter> csv,
             Map<String, ? extends Chart> charts)
             throws IOException, InterruptedException {
-        String typed = typed(command.commandLine().getParseResult().originalArgs());
+        CommandLine command = Objects.requireNonNull(spec).commandLine();
+        String typed = typed(command.getParseResult().originalArgs());
         StringWriter text = new StringWriter();
         PrintWriter writer = new PrintWriter(text);
         Circumstances.of(typed).forEach(line -> writer.println("- " + line));
         markdown.accept(writer);
         writer.flush();
-        PrintWriter out = command.commandLine().getOut();
+        PrintWriter out = command.getOut();
         out.print(text);
         out.flush();
         Path folder = output;

@@ -1,0 +1,77 @@
+package coterie.benchmarks.harness;
+
+import coterie.benchmarks.charts.Reading;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.ToDoubleFunction;
+import java.util.function.ToLongFunction;
+
+/**
+ * The results of repeated runs of one case, with the median and spread of any of their figures. A
+ * figure that a run could not measure is NaN, and sorts last. Statistics need at least one run.
+ *
+ * @param <R> the result of one run
+ */
+public class Runs<R> {
+    private final List<R> results;
+
+    public Runs() {
+        this(List.of());
+    }
+
+    public Runs(List<R> results) {
+        this.results = new ArrayList<>(results);
+    }
+
+    public void add(R result) {
+        results.add(result);
+    }
+
+    public List<R> results() {
+        return Collections.unmodifiableList(results);
+    }
+
+    /** The median; NaN if at least half of the runs lack the figure. */
+    public double median(ToDoubleFunction<R> figure) {
+        double[] sorted = sorted(figure);
+        int half = sorted.length / 2;
+        return sorted.length % 2 == 1 ? sorted[half] : (sorted[half - 1] + sorted[half]) / 2;
+    }
+
+    /** The median; NaN if any run lacks the figure. */
+    public double strictMedian(ToDoubleFunction<R> figure) {
+        return Double.isNaN(max(figure)) ? Double.NaN : median(figure);
+    }
+
+    /** The median, or the greater of the two middle values if the number of runs is even. */
+    public double upperMedian(ToDoubleFunction<R> figure) {
+        return sorted(figure)[results.size() / 2];
+    }
+
+    public double min(ToDoubleFunction<R> figure) {
+        return sorted(figure)[0];
+    }
+
+    public double max(ToDoubleFunction<R> figure) {
+        return sorted(figure)[results.size() - 1];
+    }
+
+    /** The range as a share of the median. */
+    public double spread(ToDoubleFunction<R> figure) {
+        return (max(figure) - min(figure)) / median(figure);
+    }
+
+    public long sum(ToLongFunction<R> count) {
+        return results.stream().mapToLong(count).sum();
+    }
+
+    /** The median with the minimum and maximum. */
+    public Reading reading(ToDoubleFunction<R> figure) {
+        return new Reading(median(figure), min(figure), max(figure));
+    }
+
+    private double[] sorted(ToDoubleFunction<R> figure) {
+        return results.stream().mapToDouble(figure).sorted().toArray();
+    }
+}

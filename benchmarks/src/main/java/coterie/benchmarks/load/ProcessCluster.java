@@ -1,0 +1,315 @@
+package coterie.benchmarks.load;
+
+import coterie.benchmarks.harness.Ports;
+import coterie.benchmarks.harness.TempDirectory;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.lang.ProcessBuilder.Redirect;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Servers in child processes, on loopback, with their data in a temporary directory. {@link #close}
+ * or the exit of this JVM ends them and deletes the directory.
+ *
+ * <p>Each {@code start} method returns once the servers are ready, and closes the cluster if they
+ * fail to start. After {@link #stop}, the same method restarts them on their data.
+ */
+public final class ProcessCluster implements AutoCloseable {
+    public static final Duration STOP_TIMEOUT = Duration.ofSeconds(20);
+
+    private static final String HOST = "127.0.0.1";
+
+    private final List<String> launcher;
+    private final TempDirectory directory;
+
+    /** The shutdown hook reads it too. */
+    private final List<Process> processes = new CopyOnWriteArrayList<>();
+
+    private final Thread hook = new Thread(this::destroy, "end-nodes");
+    private List<Integer> ports = List.of();
+    private List<Endpoint> endpoints = List.of();
+    private boolean isDev;
+    private boolean isBare;
+
+    /** An empty cluster for servers other than Coterie. */
+    public ProcessCluster() throws IOException {
+        this(List.of());
+    }
+
+    /** An empty cluster that runs Coterie with the given command, such as {@code ./coterie}. */
+    public ProcessCluster(List<String> launcher) throws IOException {
+        this.launcher = launcher;
+        this.directory = TempDirectory.create();
+        Runtime.getRuntime().addShutdownHook(hook);
+    }
+
+    /** Starts one {@code coterie serve} process for each node, on free ports. */
+    public ProcessCluster startServe(int nodes, List<String> settings) throws IOException {
+        return start(() -> {
+            // The stored cluster metadata names the peer ports, so a restart keeps them.
+            ports = ports.isEmpty() ? Ports.free(2 * nodes) : ports;
+            String members =
+                    IntStream.range(0, nodes)
+                            .mapToObj(node -> id(node) + "=" + HOST + ":" + ports.get(nodes + node))
+                            .collect(Collectors.joining(","));
+            for (int node = 0; node < nodes; node++) {
+                ProcessBuilder serve =
+                        coterie(
+                                settings,
+                                "serve",
+                                "--id=" + id(node),
+                                "--data=" + directory().resolve(id(node)),
+                                "--http=" + HOST + ":" + ports.get(node),
+                                "--peer=" + HOST + ":" + ports.get(nodes + node),
+                                "--cluster=" + members);
+                launch(serve.redirectError(Redirect.appendTo(log(node).toFile())));
+            }
+            for (int node = 0; node < nodes; node++) {
+                awaitNode(node);
+            }
+            return ports.subList(0, nodes);
+        });
+    }
+
+    private void awaitNode(int node) throws IOException {
+        Process process = processes.get(node);
+        if (awaitLine(process, "ready ") == null) {
+            String status = "with status " + process.onExit().join().exitValue();
+            String log = Files.readString(log(node)).strip();
+            throw new IOException("node " + id(node) + " has ended " + status + ": " + log);
+        }
+    }
+
+    /**
+     * Starts all nodes in one {@code coterie dev} process, without periodic anti-entropy. A node
+     * that restarts there finds its code already compiled, and the process's CPU time is that of
+     * all nodes.
+     *
+     * @param httpPort the port of the first node; the others follow
+     * @param jvmFlags added to the launcher's
+     */
+    public ProcessCluster startDev(
+            int nodes, int httpPort, List<String> settings, List<String> jvmFlags)
+            throws IOException {
+        isDev = true;
+        ProcessBuilder dev =
+                coterie(
+                        settings,
+                        "dev",
+                        "--nodes=" + nodes,
+                        "--http-port=" + httpPort,
+                        "--data=" + directory(),
+                        "--anti-entropy.enabled=false");
+        // Nodes are killed and restarted on purpose, which is not worth logging.
+        dev.environment().putIfAbsent("COTERIE_LOG_LEVEL", "warn");
+        dev.environment()
+                .merge(
+                        "COTERIE_JAVA_OPTS",
+                        String.join(" ", jvmFlags),
+                        (given, ours) -> ours + " " + given);
+        return start(() -> {
+            launch(dev.redirectError(Redirect.INHERIT));
+            awaitDev("ready ");
+            return IntStream.range(httpPort, httpPort + nodes).boxed().toList();
+        });
+    }
+
+    /** Sends a command to the console of {@code coterie dev}, and waits for its confirmation. */
+    void console(String command, String confirmation) throws IOException {
+        send(processes.getFirst(), command);
+        awaitDev(confirmation);
+    }
+
+    private void awaitDev(String prefix) throws IOException {
+        if (awaitLine(processes.getFirst(), prefix) == null) {
+            throw new IOException("the cluster has ended");
+        }
+    }
+
+    /** Starts a {@link BareServer} with the same JDK and class path as this process. */
+    public ProcessCluster startBare(int bodyBytes, int eventLoops, List<String> jvmFlags)
+            throws IOException {
+        isBare = true;
+        List<String> command = new ArrayList<>();
+        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.addAll(jvmFlags);
+        command.addAll(
+                List.of("-cp", System.getProperty("java.class.path"), BareServer.class.getName()));
+        command.addAll(List.of(Integer.toString(bodyBytes), Integer.toString(eventLoops)));
+        return start(() -> {
+            launch(new ProcessBuilder(command).redirectError(Redirect.INHERIT));
+            String port = awaitLine(processes.getFirst(), BareServer.READY);
+            if (port == null) {
+                throw new IOException("the bare server did not start");
+            }
+            return List.of(Integer.parseInt(port));
+        });
+    }
+
+    private interface Startup {
+        /** Starts the servers and returns their HTTP ports. */
+        List<Integer> run() throws IOException;
+    }
+
+    private ProcessCluster start(Startup startup) throws IOException {
+        try {
+            endpoints = startup.run().stream().map(port -> new Endpoint(HOST, port)).toList();
+            return this;
+        } catch (IOException e) {
+            close();
+            throw e;
+        }
+    }
+
+    private ProcessBuilder coterie(List<String> settings, String... arguments) {
+        return new ProcessBuilder(
+                Stream.of(launcher, List.of(arguments), settings).flatMap(List::stream).toList());
+    }
+
+    /** Starts any program as the next process of this cluster. */
+    public void launch(ProcessBuilder command) throws IOException {
+        processes.add(command.start());
+    }
+
+    /**
+     * Returns the rest of the next output line with the prefix, or null if the output ends first.
+     */
+    private static @Nullable String awaitLine(Process process, String prefix) throws IOException {
+        BufferedReader output = process.inputReader(StandardCharsets.UTF_8);
+        for (String line = output.readLine(); line != null; line = output.readLine()) {
+            if (line.startsWith(prefix)) {
+                return line.substring(prefix.length());
+            }
+            if (line.startsWith("cannot ")) {
+                throw new IOException(line);
+            }
+        }
+        return null;
+    }
+
+    /** Ignores write errors: the caller notices from its output that the process has ended. */
+    private static void send(Process process, String line) {
+        new PrintWriter(process.outputWriter(StandardCharsets.UTF_8), true).println(line);
+    }
+
+    static String id(int node) {
+        return "n" + (node + 1);
+    }
+
+    private Path log(int node) {
+        return directory().resolve(id(node) + ".log");
+    }
+
+    public Path directory() {
+        return directory.path();
+    }
+
+    /** The processes, in the order in which they started. */
+    public List<Process> processes() {
+        return List.copyOf(processes);
+    }
+
+    List<Endpoint> endpoints() {
+        return endpoints;
+    }
+
+    /** The CPU time of the processes that are running now. */
+    public CpuTime cpuTime() {
+        return new CpuTime(processes.stream().filter(Process::isAlive).map(Process::pid).toList());
+    }
+
+    /** Spreads clients evenly over all nodes. */
+    public Subject subject() {
+        return firstOf(endpoints.size());
+    }
+
+    /** Spreads clients over the first nodes only. CPU time is still that of all processes. */
+    public Subject firstOf(int nodes) {
+        return new Subject(endpoints.subList(0, nodes), new Routing.Spread(nodes), cpuTime());
+    }
+
+    /** Sends each request to a replica of its key. */
+    public Subject holders(String bucket, int keys) throws IOException, InterruptedException {
+        try (ClusterView view = new ClusterView(endpoints)) {
+            return new Subject(endpoints, view.holders(bucket, keys), cpuTime());
+        }
+    }
+
+    /** Sets a bucket's properties, given as JSON. */
+    public void setBucket(String bucket, String properties)
+            throws IOException, InterruptedException {
+        try (ClusterView view = new ClusterView(endpoints)) {
+            view.put(endpoints.getFirst(), "/v1/buckets/" + bucket, properties);
+        }
+    }
+
+    /** The disk space used by all nodes, not counting holes in sparse files. */
+    public long bytesOnDisk() throws IOException {
+        Process du = new ProcessBuilder("du", "-sk", directory().toString()).start();
+        try (BufferedReader output = du.inputReader(StandardCharsets.UTF_8)) {
+            String line = output.readLine();
+            if (line == null) {
+                throw new IOException("du cannot read " + directory());
+            }
+            return Long.parseLong(line.split("\t", 2)[0]) << 10;
+        }
+    }
+
+    /** Ends one process as {@code kill -9} does. */
+    public void kill(int process) {
+        processes.get(process).destroyForcibly().onExit().join();
+    }
+
+    /** Shuts the servers down and keeps their data. Returns whether all exited with 0 in time. */
+    public boolean stop(Duration timeout) {
+        processes.forEach(isDev ? process -> send(process, "quit") : Process::destroy);
+        boolean isClean = true;
+        for (Process process : processes) {
+            isClean &= awaitExit(process, timeout) == 0;
+        }
+        processes.clear();
+        return isClean;
+    }
+
+    /** Returns the exit status of a process, which is killed if it outlasts the timeout. */
+    public static int awaitExit(Process process, Duration timeout) {
+        try {
+            boolean _ = process.waitFor(timeout);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        return process.destroyForcibly().onExit().join().exitValue();
+    }
+
+    private void destroy() {
+        List<Process> running = processes();
+        running.forEach(Process::destroyForcibly);
+        running.forEach(process -> process.onExit().join());
+        directory.close();
+    }
+
+    @Override
+    public void close() {
+        // A single process exits quickly, and then removes its own temporary files.
+        if (isDev || isBare) {
+            stop(STOP_TIMEOUT);
+        }
+        destroy();
+        try {
+            Runtime.getRuntime().removeShutdownHook(hook);
+        } catch (IllegalStateException e) {
+            // The JVM is already exiting, and the hook finds nothing left to do.
+        }
+    }
+}
