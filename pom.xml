@@ -26,6 +26,7 @@
         <module>consensus</module>
         <module>storage</module>
         <module>replication</module>
+        <module>simulator</module>
         <module>client</module>
         <module>http-api</module>
         <module>benchmarks</module>
@@ -98,12 +99,6 @@
                 <groupId>io.coterie</groupId>
                 <artifactId>coterie-consensus</artifactId>
                 <version>${project.version}</version>
-                <type>test-jar</type>
-            </dependency>
-            <dependency>
-                <groupId>io.coterie</groupId>
-                <artifactId>coterie-consensus</artifactId>
-                <version>${project.version}</version>
             </dependency>
             <dependency>
                 <groupId>io.coterie</groupId>
@@ -124,6 +119,17 @@
             <dependency>
                 <groupId>io.coterie</groupId>
                 <artifactId>coterie-replication</artifactId>
+                <version>${project.version}</version>
+                <type>test-jar</type>
+            </dependency>
+            <dependency>
+                <groupId>io.coterie</groupId>
+                <artifactId>coterie-simulator</artifactId>
+                <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>io.coterie</groupId>
+                <artifactId>coterie-simulator</artifactId>
                 <version>${project.version}</version>
                 <type>test-jar</type>
             </dependency>
@@ -566,10 +572,6 @@
                                     <id>default-jar</id>
                                     <phase>process-classes</phase>
                                 </execution>
-                                <execution>
-                                    <id>publish-test-fixtures</id>
-                                    <phase>process-test-classes</phase>
-                                </execution>
                             </executions>
                         </plugin>
                     </plugins>
@@ -590,11 +592,6 @@
                         <artifactId>maven-compiler-plugin</artifactId>
                         <configuration>
                             <compilerArgs combine.self="override"/>
-                            <!-- The simulator is among the test fixtures. -->
-                            <testExcludes>
-                                <exclude>**/*Test.java</exclude>
-                                <exclude>**/*Contract.java</exclude>
-                            </testExcludes>
                         </configuration>
                     </plugin>
                 </plugins>

@@ -34,26 +34,9 @@
             <groupId>io.coterie</groupId>
             <artifactId>coterie-ring</artifactId>
         </dependency>
-        <!-- The simulator and the fixtures that it stands on run in ./coterie simulate. -->
         <dependency>
             <groupId>io.coterie</groupId>
-            <artifactId>coterie-replication</artifactId>
-            <type>test-jar</type>
-        </dependency>
-        <dependency>
-            <groupId>io.coterie</groupId>
-            <artifactId>coterie-consensus</artifactId>
-            <type>test-jar</type>
-        </dependency>
-        <dependency>
-            <groupId>io.coterie</groupId>
-            <artifactId>coterie-storage</artifactId>
-            <type>test-jar</type>
-        </dependency>
-        <dependency>
-            <groupId>io.coterie</groupId>
-            <artifactId>coterie-ring</artifactId>
-            <type>test-jar</type>
+            <artifactId>coterie-simulator</artifactId>
         </dependency>
         <dependency>
             <groupId>info.picocli</groupId>
@@ -112,11 +95,25 @@
 
     <profiles>
         <profile>
+            <!-- Not in the launcher's build, which compiles no tests and could not resolve them. -->
+            <id>test-fixtures</id>
+            <activation>
+                <property>
+                    <name>!launcher.directory</name>
+                </property>
+            </activation>
+            <dependencies>
+                <dependency>
+                    <groupId>io.coterie</groupId>
+                    <artifactId>coterie-ring</artifactId>
+                    <type>test-jar</type>
+                    <scope>test</scope>
+                </dependency>
+            </dependencies>
+        </profile>
+        <profile>
             <!-- ./coterie gathers the jars of bench, simulate and protocol. -->
             <id>launcher</id>
-            <properties>
-                <maven.test.skip>true</maven.test.skip>
-            </properties>
             <build>
                 <plugins>
                     <plugin>

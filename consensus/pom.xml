@@ -10,7 +10,7 @@
     </parent>
     <artifactId>coterie-consensus</artifactId>
     <name>Coterie consensus</name>
-    <description>A log that the members agree on: Multi-Paxos, and Raft and ZAB beside it</description>
+    <description>A log that the members agree on: Multi-Paxos</description>
 
     <dependencies>
         <dependency>
@@ -24,21 +24,4 @@
             <scope>test</scope>
         </dependency>
     </dependencies>
-
-    <build>
-        <plugins>
-            <plugin>
-                <groupId>org.apache.maven.plugins</groupId>
-                <artifactId>maven-jar-plugin</artifactId>
-                <executions>
-                    <execution>
-                        <id>publish-test-fixtures</id>
-                        <goals>
-                            <goal>test-jar</goal>
-                        </goals>
-                    </execution>
-                </executions>
-            </plugin>
-        </plugins>
-    </build>
 </project>

@@ -199,22 +199,26 @@
 
     <profiles>
         <profile>
-            <!-- ./coterie runs nothing from these tests. -->
-            <id>launcher</id>
-            <build>
-                <plugins>
-                    <plugin>
-                        <groupId>org.apache.maven.plugins</groupId>
-                        <artifactId>maven-compiler-plugin</artifactId>
-                        <executions>
-                            <execution>
-                                <id>default-testCompile</id>
-                                <phase>none</phase>
-                            </execution>
-                        </executions>
-                    </plugin>
-                </plugins>
-            </build>
+            <!-- Not in the launcher's build, which would otherwise compile the simulator for every command. -->
+            <id>simulated-tests</id>
+            <activation>
+                <property>
+                    <name>!launcher.directory</name>
+                </property>
+            </activation>
+            <dependencies>
+                <dependency>
+                    <groupId>io.coterie</groupId>
+                    <artifactId>coterie-simulator</artifactId>
+                    <scope>test</scope>
+                </dependency>
+                <dependency>
+                    <groupId>io.coterie</groupId>
+                    <artifactId>coterie-simulator</artifactId>
+                    <type>test-jar</type>
+                    <scope>test</scope>
+                </dependency>
+            </dependencies>
         </profile>
         <profile>
             <id>ci</id>

@@ -26,10 +26,10 @@
                 <include>CONTRIBUTING.md</include>
                 <include>packaging/kubernetes/coterie.yaml</include>
                 <include>packaging/monitoring/*</include>
-                <include>consensus/src/test/resources/transcripts/paxos/**</include>
                 <include>replication/WIRE-FORMAT.md</include>
-                <include>replication/src/test/resources/transcripts/**</include>
                 <include>ring/src/main/java/coterie/ring/KeyHash.java</include>
+                <include>simulator/src/test/resources/transcripts/*.txt</include>
+                <include>simulator/src/test/resources/transcripts/paxos/**</include>
                 <include>storage/FORMATS.md</include>
                 <include>storage/src/test/resources/coterie/storage/codec/**</include>
             </includes>

@@ -45,12 +45,6 @@
         </dependency>
         <dependency>
             <groupId>io.coterie</groupId>
-            <artifactId>coterie-consensus</artifactId>
-            <type>test-jar</type>
-            <scope>test</scope>
-        </dependency>
-        <dependency>
-            <groupId>io.coterie</groupId>
             <artifactId>coterie-storage</artifactId>
             <type>test-jar</type>
             <scope>test</scope>

@@ -30,12 +30,17 @@ class ModulesTest {
     private static final DescribedPredicate<JavaClass> VERTX =
             resideInAnyPackage("io.vertx..", "io.netty..");
 
-    private final JavaClasses product = Repository.productClasses();
+    private final JavaClasses all = Repository.productClasses();
+
+    /**
+     * The simulator shares packages with the modules that it tests, and may know their internals.
+     */
+    private final JavaClasses product = all.that(DescribedPredicate.not(inModule("simulator")));
 
     @BeforeAll
     void everyModuleIsThere() {
         for (String module : Repository.MODULES) {
-            if (product.stream().noneMatch(inModule(module))) {
+            if (all.stream().noneMatch(inModule(module))) {
                 throw new IllegalStateException("no class of " + module + " was found");
             }
         }
@@ -103,12 +108,27 @@ class ModulesTest {
     }
 
     @Test
-    void nothingOfTheProductKnowsTheBenchmarks() {
+    void theSimulatorKnowsTheInnerModulesAlone() {
+        classes()
+                .that(inModule("simulator"))
+                .should()
+                .onlyDependOnClassesThat(
+                        inModule("simulator")
+                                .or(inModule("replication"))
+                                .or(inModule("consensus"))
+                                .or(inModule("storage"))
+                                .or(inModule("ring"))
+                                .or(JDK_AND_JSPECIFY))
+                .check(all);
+    }
+
+    @Test
+    void nothingOfTheProductKnowsTheBenchmarksOrTheSimulator() {
         noClasses()
                 .that(inModule("http-api"))
                 .should()
-                .dependOnClassesThat(inModule("benchmarks"))
-                .check(product);
+                .dependOnClassesThat(inModule("benchmarks").or(inModule("simulator")))
+                .check(all);
     }
 
     @Test
@@ -145,23 +165,13 @@ class ModulesTest {
     }
 
     @Test
-    void aNodeKnowsTheLogByItsPortAndNeitherRaftNorZab() {
+    void aNodeKnowsTheLogByItsPort() {
         noClasses()
                 .that()
                 .resideOutsideOfPackages("coterie.consensus..", "coterie.replication.paxos..")
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("coterie.consensus.member..")
-                .check(product);
-        noClasses()
-                .that()
-                .resideOutsideOfPackage("coterie.consensus..")
-                .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage(
-                        "coterie.consensus.history..",
-                        "coterie.consensus.raft..",
-                        "coterie.consensus.zab..")
                 .check(product);
     }
 
@@ -179,6 +189,10 @@ class ModulesTest {
     @Test
     void noTwoPackagesNeedEachOther() {
         slices().matching("coterie.(**)").should().beFreeOfCycles().check(product);
+        slices().matching("coterie.(**)")
+                .should()
+                .beFreeOfCycles()
+                .check(all.that(inModule("simulator")));
     }
 
     @Test
@@ -186,7 +200,7 @@ class ModulesTest {
         noClasses()
                 .should()
                 .resideInAnyPackage("..util..", "..utils..", "..common..", "..misc..", "..helper..")
-                .check(product);
+                .check(all);
     }
 
     @Test

@@ -111,6 +111,7 @@ class PurityTest {
                         "coterie.consensus.history",
                         "coterie.consensus.raft",
                         "coterie.consensus.zab",
+                        "coterie.simulator",
                         "coterie.storage..",
                         "coterie.replication..")
                 .should()

@@ -25,6 +25,7 @@ final class Repository {
                     "consensus",
                     "storage",
                     "replication",
+                    "simulator",
                     "client",
                     "http-api",
                     "benchmarks");
@@ -62,10 +63,11 @@ final class Repository {
                         folder("ring", "classes"),
                         folder("ring", "test-classes").resolve("coterie/ring/property"),
                         folder("consensus", "classes"),
-                        folder("consensus", "test-classes").resolve("coterie/consensus/simulation"),
                         folder("storage", "classes"),
                         folder("replication", "classes"),
-                        folder("replication", "test-classes")
+                        folder("simulator", "classes"),
+                        folder("simulator", "test-classes").resolve("coterie/consensus/simulation"),
+                        folder("simulator", "test-classes")
                                 .resolve("coterie/replication/simulation"));
     }
 

@@ -53,6 +53,7 @@ class TidyTest {
                     "consensus",
                     "storage",
                     "replication",
+                    "simulator",
                     "client",
                     "packaging",
                     "http-api",
@@ -116,7 +117,7 @@ class TidyTest {
                                 .filter(source ->
                                         source.path()
                                                         .matches(
-                                                                "(ring|consensus|storage|replication)/src/.*")
+                                                                "(ring|consensus|storage|replication|simulator)/src/.*")
                                                 && !source.path().matches(".*/(lmdb|vertx)/.*"))
                                 .flatMap(source -> source.monitors().stream()))
                 .isEmpty();

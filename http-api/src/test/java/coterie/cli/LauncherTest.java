@@ -318,7 +318,7 @@ class LauncherTest {
         assertThat(launchWithMaven(maven, "simulate").printed()).contains("tools.jar\n");
         assertThat(builds).hasContent("packaging\nbenchmarks");
 
-        change("ring/src/test");
+        change("simulator/src/main");
         assertThat(launchWithMaven(maven, "dev").err()).isEmpty();
         launchWithMaven(maven, "bench").printed();
         assertThat(builds).hasContent("packaging\nbenchmarks\nbenchmarks");

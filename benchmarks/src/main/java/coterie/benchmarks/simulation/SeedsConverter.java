@@ -1,6 +1,6 @@
 package coterie.benchmarks.simulation;
 
-import coterie.ring.property.Seeds;
+import coterie.simulator.Seeds;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 

@@ -8,7 +8,7 @@ import coterie.replication.simulation.Scenario;
 import coterie.replication.simulation.Simulation;
 import coterie.replication.simulation.Violation;
 import coterie.replication.transaction.CommitPlay;
-import coterie.ring.property.Seeds;
+import coterie.simulator.Seeds;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;

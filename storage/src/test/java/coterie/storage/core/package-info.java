@@ -1,9 +1,4 @@
-/**
- * Tests of the storage engine, and disks in memory on which it runs in virtual time.
- *
- * <p>Read {@link coterie.storage.core.SimulatedDisk}, then {@link
- * coterie.storage.core.SimulatedShard}.
- */
+/** Tests of the storage engine's parts. Those of the whole engine are in the simulator module. */
 @NullMarked
 package coterie.storage.core;
 

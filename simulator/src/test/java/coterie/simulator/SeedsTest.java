@@ -1,4 +1,4 @@
-package coterie.ring.property;
+package coterie.simulator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;

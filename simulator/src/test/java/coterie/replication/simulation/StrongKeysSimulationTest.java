@@ -3,7 +3,7 @@ package coterie.replication.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.shard.Event;
-import coterie.ring.property.Seeds;
+import coterie.simulator.Seeds;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;

@@ -2,7 +2,7 @@ package coterie.replication.transaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.ring.property.Seeds;
+import coterie.simulator.Seeds;
 import java.util.OptionalLong;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;

@@ -1,4 +1,4 @@
-package coterie.ring.property;
+package coterie.simulator;
 
 import java.util.Iterator;
 import java.util.regex.Matcher;

@@ -3,7 +3,7 @@ package coterie.consensus.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.consensus.member.LogEvent;
-import coterie.ring.property.Seeds;
+import coterie.simulator.Seeds;
 import java.util.EnumSet;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;

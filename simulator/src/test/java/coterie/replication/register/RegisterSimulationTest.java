@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.register.Linearizability.Wanted;
 import coterie.replication.register.RegisterFault.Profile;
-import coterie.ring.property.Seeds;
+import coterie.simulator.Seeds;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
