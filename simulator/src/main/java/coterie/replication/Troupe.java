@@ -7,7 +7,6 @@ import coterie.replication.message.Message;
 import coterie.replication.message.TransferStatus;
 import coterie.replication.rollback.Lives;
 import coterie.replication.rollback.Memory;
-import coterie.replication.shard.Environment;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.HintSettings;
 import coterie.replication.shard.NodeSettings;
@@ -21,8 +20,10 @@ import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
 import coterie.ring.RingChange;
+import coterie.simulator.FakeEnvironment;
+import coterie.simulator.Network;
+import coterie.simulator.VirtualTime;
 import coterie.storage.Held;
-import coterie.storage.Mailbox;
 import coterie.storage.Merge;
 import coterie.storage.SharedRecord;
 import coterie.storage.Slot;
@@ -45,7 +46,6 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiPredicate;
-import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
 /**
@@ -61,6 +61,7 @@ public final class Troupe {
     private static final long TOMBSTONE_MIN_AGE_MILLIS = 1_000;
 
     private final VirtualTime time = new VirtualTime();
+    private final Network network = new Network(time, HOP_NANOS);
     private final SortedMap<NodeId, SimulatedDisk> disks = new TreeMap<>();
     private final SortedMap<NodeId, byte[]> lives = new TreeMap<>();
     private final SortedMap<NodeId, Long> identities = new TreeMap<>();
@@ -84,23 +85,23 @@ public final class Troupe {
     }
 
     /** One life of a node. */
-    private final class Actor implements Environment {
+    private final class Actor {
         private final NodeId self;
         private final SimulatedShard shard;
         private final Node node;
-        private final RandomGenerator random = new SplittableRandom(time.planned());
-        private boolean alive = true;
+        private final FakeEnvironment environment =
+                new FakeEnvironment(time, new SplittableRandom(time.planned()), this::send);
 
         Actor(NodeId self) {
             this.self = self;
-            Mailbox mailbox = task -> mine(0, task);
             SplittableRandom forDisk = new SplittableRandom(time.planned());
             shard =
-                    new SimulatedShard(
+                    environment.open(
                             disks.computeIfAbsent(self, _ -> new SimulatedDisk()),
                             membership().ring().partitioner(),
                             StorageSettings.defaults(1).withReserveBytes(0).withHintBytes(1 << 20),
-                            time.world(mailbox, this::mine, SYNC_NANOS, forDisk));
+                            SYNC_NANOS,
+                            forDisk);
             NodeSettings settings =
                     new NodeSettings(
                             NodeSettings.DEFAULT.siblings(),
@@ -114,64 +115,36 @@ public final class Troupe {
                             self,
                             agreed,
                             settings,
-                            List.of(new ShardParts(mailbox, this, shard.engine(), events::add)),
+                            List.of(
+                                    new ShardParts(
+                                            environment, environment, shard.engine(), events::add)),
                             null,
                             new Memory(
-                                    random.nextLong(),
+                                    environment.random().nextLong(),
                                     livesOf(self),
                                     identities.getOrDefault(self, 1L),
                                     this::save));
         }
 
         private void save(byte[] state, Runnable durable) {
-            mine(SYNC_NANOS, () -> lives.put(self, state));
-            mine(SYNC_NANOS, durable);
+            environment.later(SYNC_NANOS, () -> lives.put(self, state));
+            environment.later(SYNC_NANOS, durable);
         }
 
-        private void mine(long nanos, Runnable task) {
-            time.later(nanos, () -> whileAlive(task));
-        }
-
-        private void whileAlive(Runnable task) {
-            if (alive) {
-                task.run();
-            }
-        }
-
-        @Override
-        public long nanos() {
-            return time.nanos();
-        }
-
-        @Override
-        public long wallMillis() {
-            return time.wallMillis();
-        }
-
-        @Override
-        public RandomGenerator random() {
-            return random;
-        }
-
-        @Override
-        public void send(NodeId to, Message message) {
+        private void send(NodeId to, Message message) {
             if (silent.contains(self) || silent.contains(to)) {
                 return;
             }
             spoken.add(self, to, message);
-            time.later(
-                    HOP_NANOS,
+            network.send(
+                    self,
+                    to,
                     () -> {
                         Actor there = actors.get(to);
                         if (there != null && onArrival.test(to, message)) {
                             there.node.received(self, message);
                         }
                     });
-        }
-
-        @Override
-        public Timer after(long delayNanos, Runnable task) {
-            return time.after(delayNanos, () -> whileAlive(task));
         }
     }
 
@@ -220,7 +193,7 @@ public final class Troupe {
 
     public void crash(String name) {
         Actor gone = actor(name);
-        gone.alive = false;
+        gone.environment.crash();
         gone.shard.crash();
         actors.remove(id(name));
         actors.values().forEach(other -> other.node.disconnected(id(name)));

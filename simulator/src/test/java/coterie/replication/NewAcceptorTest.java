@@ -13,23 +13,21 @@ import coterie.replication.message.Remembered;
 import coterie.replication.paxos.DurableStateCodec;
 import coterie.replication.rollback.Lives;
 import coterie.replication.rollback.Memory;
-import coterie.replication.shard.Environment;
 import coterie.replication.shard.NodeSettings;
 import coterie.replication.shard.ShardParts;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
-import coterie.storage.Mailbox;
+import coterie.simulator.FakeEnvironment;
+import coterie.simulator.VirtualTime;
 import coterie.storage.StorageEngine;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.core.SimulatedDisk;
-import coterie.storage.core.SimulatedShard;
 import coterie.storage.core.StorageSettings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
 /** A voter that hears that its folder was put back, and whose disk is slow to take what follows. */
@@ -44,33 +42,13 @@ class NewAcceptorTest {
     private final List<Runnable> unsaved = new ArrayList<>();
     private byte[] agreement = {};
 
-    private final class World implements Environment, AgreementListener {
-        @Override
-        public long nanos() {
-            return time.nanos();
+    private void send(Message message) {
+        if (message instanceof Remember remember && remember.life() != 0) {
+            told.add(remember.life());
         }
+    }
 
-        @Override
-        public long wallMillis() {
-            return time.wallMillis();
-        }
-
-        @Override
-        public RandomGenerator random() {
-            return random;
-        }
-
-        @Override
-        public void send(NodeId to, Message message) {
-            if (message instanceof Remember remember && remember.life() != 0) {
-                told.add(remember.life());
-            }
-        }
-
-        @Override
-        public Timer after(long delayNanos, Runnable task) {
-            return time.after(delayNanos, task);
-        }
+    private static final class NoListener implements AgreementListener {
 
         @Override
         public void agreed(AgreedState state) {}
@@ -84,8 +62,7 @@ class NewAcceptorTest {
 
     private Node node() {
         Ring ring = Ring.founding(List.of(Member.of(SELF), member("n2"), member("n3")), 8);
-        World world = new World();
-        Mailbox mailbox = task -> time.later(0, task);
+        FakeEnvironment world = new FakeEnvironment(time, random, (_, message) -> send(message));
         Agreement part =
                 new Agreement(
                         SELF,
@@ -97,19 +74,20 @@ class NewAcceptorTest {
                                     durable.run();
                                 }),
                         world,
-                        world);
+                        new NoListener());
         StorageEngine engine =
-                new SimulatedShard(
+                world.open(
                                 new SimulatedDisk(),
                                 ring.partitioner(),
                                 StorageSettings.defaults(1),
-                                time.world(mailbox, time::later, VirtualTime.MILLI, random))
+                                VirtualTime.MILLI,
+                                random)
                         .engine();
         return new Node(
                 SELF,
                 AgreedState.founding(ring),
                 NodeSettings.DEFAULT,
-                List.of(new ShardParts(mailbox, world, engine, _ -> {})),
+                List.of(new ShardParts(world, world, engine, _ -> {})),
                 part,
                 new Memory(99, Lives.NONE, 1, (_, durable) -> time.later(0, durable)));
     }

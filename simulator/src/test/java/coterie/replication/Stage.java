@@ -10,7 +10,6 @@ import coterie.replication.repair.RepairContext;
 import coterie.replication.repair.TreeRebuild;
 import coterie.replication.replica.Completeness;
 import coterie.replication.shard.BackgroundBudget;
-import coterie.replication.shard.Environment;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.HintSettings;
 import coterie.replication.shard.NodeSettings;
@@ -24,7 +23,8 @@ import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Ring;
-import coterie.storage.Mailbox;
+import coterie.simulator.FakeEnvironment;
+import coterie.simulator.VirtualTime;
 import coterie.storage.Merge;
 import coterie.storage.Scan;
 import coterie.storage.SharedRecord;
@@ -47,7 +47,6 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -77,10 +76,10 @@ public final class Stage {
     private final List<Event> events = new ArrayList<>();
     private final SimulatedDisk[] disks = {new SimulatedDisk(), new SimulatedDisk()};
     private final @Nullable SimulatedShard[] shards = new SimulatedShard[2];
+    private final List<FakeEnvironment> environments = new ArrayList<>();
     private Distortion distortion = message -> message;
     private Predicate<String> heard = _ -> true;
     private long twoIsLateNanos;
-    private boolean isCongested;
     private Actors one;
     private Actors two;
 
@@ -136,19 +135,25 @@ public final class Stage {
     }
 
     private Actors enter(NodeId self, int place) {
-        Mailbox mailbox = task -> time.later(0, task);
+        FakeEnvironment environment =
+                new FakeEnvironment(
+                        time,
+                        new SplittableRandom(place),
+                        (to, message) -> send(self, to, message));
+        environments.add(environment);
         SimulatedShard shard =
-                new SimulatedShard(
+                environment.open(
                         disks[place],
                         ring.partitioner(),
                         StorageSettings.defaults(1).withReserveBytes(0).withHintBytes(HINT_BYTES),
-                        time.world(mailbox, time::later, SYNC_NANOS, new SplittableRandom(place)));
+                        SYNC_NANOS,
+                        new SplittableRandom(place));
         shards[place] = shard;
         StorageEngine engine = shard.engine();
         ShardParts parts =
                 new ShardParts(
-                        mailbox,
-                        new World(self, new SplittableRandom(place)),
+                        environment,
+                        environment,
                         place == 0 ? overheard(engine) : engine,
                         events::add);
         Node node = new Node(self, AgreedState.founding(ring), settings, List.of(parts));
@@ -307,63 +312,27 @@ public final class Stage {
 
     /** Sets whether the queues for all peers are full. */
     public void congest(boolean isSo) {
-        isCongested = isSo;
+        environments.forEach(environment -> environment.congest(isSo));
     }
 
-    private final class World implements Environment {
-        private final NodeId self;
-        private final RandomGenerator random;
-
-        World(NodeId self, RandomGenerator random) {
-            this.self = self;
-            this.random = random;
+    private void send(NodeId self, NodeId to, Message message) {
+        Message said = self.equals(TWO) ? distortion.of(message) : message;
+        if (said == null) {
+            return;
         }
-
-        @Override
-        public long nanos() {
-            return time.nanos();
+        spoken.add(self, to, said);
+        boolean onStage = to.equals(ONE) || to.equals(TWO);
+        long late = self.equals(TWO) ? twoIsLateNanos : 0;
+        if (onStage) {
+            time.later(HOP_NANOS + late, () -> arrive(self, to, said));
         }
+    }
 
-        @Override
-        public long wallMillis() {
-            return time.wallMillis();
-        }
-
-        @Override
-        public RandomGenerator random() {
-            return random;
-        }
-
-        @Override
-        public boolean isCongested(NodeId peer) {
-            return isCongested;
-        }
-
-        @Override
-        public void send(NodeId to, Message message) {
-            Message said = self.equals(TWO) ? distortion.of(message) : message;
-            if (said == null) {
-                return;
-            }
-            spoken.add(self, to, said);
-            boolean onStage = to.equals(ONE) || to.equals(TWO);
-            long late = self.equals(TWO) ? twoIsLateNanos : 0;
-            if (onStage) {
-                time.later(HOP_NANOS + late, () -> arrive(to, said));
-            }
-        }
-
-        private void arrive(NodeId to, Message message) {
-            switch (message) {
-                case Request<?> request -> actors(to).shard().serve(self, request);
-                case Reply reply -> actors(to).shard().take(self, reply);
-                default -> actors(to).node().received(self, message);
-            }
-        }
-
-        @Override
-        public Timer after(long delayNanos, Runnable task) {
-            return time.after(delayNanos, task);
+    private void arrive(NodeId from, NodeId to, Message message) {
+        switch (message) {
+            case Request<?> request -> actors(to).shard().serve(from, request);
+            case Reply reply -> actors(to).shard().take(from, reply);
+            default -> actors(to).node().received(from, message);
         }
     }
 }

@@ -3,34 +3,29 @@ package coterie.benchmarks.repair;
 import coterie.replication.Node;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.message.Message;
-import coterie.replication.shard.Environment;
 import coterie.replication.shard.NodeSettings;
 import coterie.replication.shard.RepairSettings;
 import coterie.replication.shard.ShardParts;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
-import coterie.storage.Mailbox;
+import coterie.simulator.FakeEnvironment;
+import coterie.simulator.VirtualTime;
 import coterie.storage.Merge;
 import coterie.storage.SharedRecord;
 import coterie.storage.Slot;
 import coterie.storage.StorageEngine;
 import coterie.storage.UpdateListener;
 import coterie.storage.core.SimulatedDisk;
-import coterie.storage.core.SimulatedShard;
 import coterie.storage.core.StorageSettings;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.BiConsumer;
-import java.util.random.RandomGenerator;
 
 /** A node of one shard over a disk in memory, which compares itself only when it is told to. */
 final class Replica {
 
     private static final long SYNC_NANOS = 1_000_000;
-    private static final long NANOS_PER_MILLI = 1_000_000;
-    private static final long FIRST_WALL_MILLIS = 1_795_000_000_000L;
 
-    private final VirtualTime time;
     private final StorageEngine engine;
     private final Node node;
 
@@ -43,29 +38,34 @@ final class Replica {
             VirtualTime time,
             SplittableRandom random,
             BiConsumer<NodeId, Message> send) {
-        this.time = time;
-        Mailbox mailbox = task -> time.after(0, task);
+        SplittableRandom forDisk = random.split();
+        FakeEnvironment environment =
+                new FakeEnvironment(
+                        time,
+                        random.split(),
+                        (to, message) -> {
+                            if (to.equals(id)) {
+                                time.later(0, () -> node().received(id, message));
+                            } else {
+                                send.accept(to, message);
+                            }
+                        });
         this.engine =
-                new SimulatedShard(
+                environment
+                        .open(
                                 new SimulatedDisk(),
                                 ring.partitioner(),
                                 StorageSettings.defaults(1),
-                                new SimulatedShard.World(
-                                        mailbox,
-                                        time::after,
-                                        time::now,
-                                        this::wallMillis,
-                                        () -> SYNC_NANOS,
-                                        random.split()))
+                                SYNC_NANOS,
+                                forDisk)
                         .engine();
-        Environment environment = new VirtualEnvironment(random.split(), send);
         NodeSettings settings = onlyWhenTold();
         this.node =
                 new Node(
                         id,
                         AgreedState.founding(ring),
                         settings,
-                        List.of(new ShardParts(mailbox, environment, engine, _ -> {})));
+                        List.of(new ShardParts(environment, environment, engine, _ -> {})));
     }
 
     private static NodeSettings onlyWhenTold() {
@@ -88,71 +88,5 @@ final class Replica {
 
     Node node() {
         return node;
-    }
-
-    private long wallMillis() {
-        return FIRST_WALL_MILLIS + time.now() / NANOS_PER_MILLI;
-    }
-
-    private final class VirtualEnvironment implements Environment {
-        private final SplittableRandom random;
-        private final BiConsumer<NodeId, Message> send;
-
-        VirtualEnvironment(SplittableRandom random, BiConsumer<NodeId, Message> send) {
-            this.random = random;
-            this.send = send;
-        }
-
-        @Override
-        public long nanos() {
-            return time.now();
-        }
-
-        @Override
-        public long wallMillis() {
-            return Replica.this.wallMillis();
-        }
-
-        @Override
-        public RandomGenerator random() {
-            return random;
-        }
-
-        @Override
-        public void send(NodeId to, Message message) {
-            if (to.equals(node.self())) {
-                time.after(0, () -> node.received(to, message));
-            } else {
-                send.accept(to, message);
-            }
-        }
-
-        @Override
-        public Timer after(long delayNanos, Runnable task) {
-            Once once = new Once(task);
-            time.after(delayNanos, once);
-            return once;
-        }
-    }
-
-    private static final class Once implements Environment.Timer, Runnable {
-        private final Runnable task;
-        private boolean isCancelled;
-
-        Once(Runnable task) {
-            this.task = task;
-        }
-
-        @Override
-        public void run() {
-            if (!isCancelled) {
-                task.run();
-            }
-        }
-
-        @Override
-        public void cancel() {
-            isCancelled = true;
-        }
     }
 }

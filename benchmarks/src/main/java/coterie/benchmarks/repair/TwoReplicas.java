@@ -5,6 +5,7 @@ import coterie.replication.repair.AntiEntropyStatus;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
+import coterie.simulator.VirtualTime;
 import coterie.storage.UpdateListener;
 import coterie.storage.UpdateOutcome;
 import java.util.List;
@@ -147,12 +148,11 @@ final class TwoReplicas {
     }
 
     private void runUntil(BooleanSupplier condition) {
-        long deadline = time.now() + PATIENCE_NANOS;
+        long deadline = time.nanos() + PATIENCE_NANOS;
         while (!condition.getAsBoolean()) {
-            if (time.now() > deadline) {
+            if (time.nanos() > deadline || !time.step()) {
                 throw new IllegalStateException("the replicas do not come to rest");
             }
-            time.step();
         }
     }
 }

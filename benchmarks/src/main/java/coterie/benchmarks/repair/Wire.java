@@ -2,13 +2,13 @@ package coterie.benchmarks.repair;
 
 import coterie.replication.message.Gossip;
 import coterie.replication.message.Message;
-import coterie.replication.message.MessageCodec;
 import coterie.replication.message.RepairReply;
 import coterie.replication.message.RepairRequest;
 import coterie.replication.message.Reply;
 import coterie.replication.message.Request;
-import coterie.storage.codec.MalformedException;
-import coterie.storage.codec.Output;
+import coterie.simulator.Frames;
+import coterie.simulator.Network;
+import coterie.simulator.VirtualTime;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -19,17 +19,14 @@ import java.util.function.Consumer;
  */
 final class Wire {
 
-    /** The length that precedes each message. */
-    private static final int FRAME_HEADER_BYTES = 4;
-
     private static final long DELAY_NANOS = 100_000;
 
-    private final VirtualTime time;
+    private final Network network;
     private final Map<Traffic, Long> messages = new EnumMap<>(Traffic.class);
     private final Map<Traffic, Long> bytes = new EnumMap<>(Traffic.class);
 
     Wire(VirtualTime time) {
-        this.time = time;
+        this.network = new Network(time, DELAY_NANOS);
     }
 
     /** Forgets what it has counted. */
@@ -40,27 +37,13 @@ final class Wire {
 
     /** Encodes a message now, and decodes it where it arrives. */
     void carry(Message message, Consumer<Message> receiver) {
-        Output out = new Output();
-        MessageCodec.encode(message, out);
-        byte[] payload = out.toBytes();
+        byte[] payload = Frames.encode(message);
         if (!(message instanceof Gossip)) {
             Traffic traffic = trafficOf(message);
             messages.merge(traffic, 1L, Long::sum);
-            bytes.merge(traffic, (long) FRAME_HEADER_BYTES + payload.length, Long::sum);
+            bytes.merge(traffic, (long) Frames.HEADER_BYTES + payload.length, Long::sum);
         }
-        time.after(DELAY_NANOS, () -> receiver.accept(decode(payload)));
-    }
-
-    private static Message decode(byte[] payload) {
-        try {
-            if (MessageCodec.decode(payload, 0, payload.length)
-                    instanceof MessageCodec.Known known) {
-                return known.message();
-            }
-        } catch (MalformedException e) {
-            throw new IllegalStateException(e);
-        }
-        throw new IllegalStateException("a message of a kind that is not known");
+        network.deliver(() -> receiver.accept(Frames.decode(payload)));
     }
 
     private static Traffic trafficOf(Message message) {

@@ -3,7 +3,7 @@
  * each other, {@code ./coterie bench upkeep} measures what Merkle trees add to a write.
  *
  * <p>In reading order: {@link coterie.benchmarks.repair.TwoReplicas} are two whole nodes in one
- * thread and in {@link coterie.benchmarks.repair.VirtualTime}, with a {@link
+ * thread and in {@link coterie.simulator.VirtualTime}, with a {@link
  * coterie.benchmarks.repair.Wire} between them that counts; {@link
  * coterie.benchmarks.repair.ExchangeCost} is what one round of theirs took. {@link
  * coterie.benchmarks.repair.UpkeepTrial} writes to a real shard and repeats the upkeep alone.

@@ -6,13 +6,14 @@ import coterie.consensus.Voters;
 import coterie.consensus.member.LogSettings;
 import coterie.consensus.paxos.PaxosMessage;
 import coterie.ring.NodeId;
+import coterie.simulator.Network;
+import coterie.simulator.VirtualTime;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
@@ -20,7 +21,7 @@ import java.util.stream.IntStream;
 final class Cluster {
 
     final LogProtocol protocol;
-    final Schedule schedule;
+    final VirtualTime time;
     final LogSettings settings;
     final Fault fault;
     final Snapshot founding;
@@ -28,25 +29,26 @@ final class Cluster {
     private final Map<NodeId, Host> hosts = new LinkedHashMap<>();
 
     private final Witness witness;
-    private final Set<NodeId> cut = new TreeSet<>();
-    private Network network;
+
+    private final Network network;
     private Predicate<LogMessage> dropped;
 
     Cluster(
             LogProtocol protocol,
-            Schedule schedule,
+            VirtualTime time,
             int founders,
             int joiners,
             LogSettings settings,
             Fault fault,
             SplittableRandom random,
             Witness witness) {
-        this.schedule = schedule;
+        this.time = time;
         this.settings = settings;
         this.fault = fault;
         this.witness = witness;
         this.protocol = protocol;
-        this.network = new Network(schedule, random.split(), 0, 0, 0);
+        this.network = new Network(time, random.split());
+        network(0, 0, 0);
         this.dropped =
                 message -> fault == Fault.LOSES_PREPARE && message instanceof PaxosMessage.Prepare;
         members =
@@ -78,8 +80,9 @@ final class Cluster {
     }
 
     /** How long messages take, and how many are lost or doubled. */
-    void network(double newLoss, long quickest, long slowest) {
-        network = new Network(schedule, network.random(), newLoss, quickest, slowest);
+    void network(double loss, long quickest, long slowest) {
+        network.setFaults(loss, loss / 2);
+        network.setDelay(quickest, slowest);
     }
 
     /** From now on these messages are lost. */
@@ -89,13 +92,12 @@ final class Cluster {
 
     /** From now on those can reach each other only, and the others each other. */
     void cutOff(Set<NodeId> nodes) {
-        cut.clear();
-        cut.addAll(nodes);
+        network.mend();
+        network.isolated().addAll(nodes);
     }
 
     void send(NodeId from, NodeId to, LogMessage message) {
-        boolean lost =
-                cut.contains(from) != cut.contains(to) || network.loses() || dropped.test(message);
+        boolean lost = network.isCut(from, to) || network.drops() || dropped.test(message);
         witness.sent(from, to, message, lost);
         if (!lost) {
             network.deliver(() -> host(to).hear(from, message));

@@ -101,7 +101,7 @@ final class Host {
         state = sabotage.restarted(state);
         disk = state;
         ledger = new Ledger(cluster.members);
-        pausedUntilNanos = cluster.schedule.now();
+        pausedUntilNanos = cluster.time.nanos();
         node =
                 new LogNode(
                         cluster.protocol,
@@ -110,9 +110,9 @@ final class Host {
                         ledger,
                         cluster.settings,
                         random.split(),
-                        cluster.schedule.now());
+                        cluster.time.nanos());
         int thisLife = ++life;
-        cluster.schedule.after(1 + random.nextLong(TICK_NANOS), () -> tick(thisLife));
+        cluster.time.later(1 + random.nextLong(TICK_NANOS), () -> tick(thisLife));
     }
 
     private void tick(int ofLife) {
@@ -120,12 +120,12 @@ final class Host {
             whenAwake(() -> {
                 if (node != null && node.isJoining()) {
                     NodeId peer = anybodyElse();
-                    act(running -> running.catchUp(peer, cluster.schedule.now()));
+                    act(running -> running.catchUp(peer, cluster.time.nanos()));
                 }
-                act(running -> running.tick(cluster.schedule.now()));
+                act(running -> running.tick(cluster.time.nanos()));
             });
-            long delay = Math.max(TICK_NANOS, pausedUntilNanos - cluster.schedule.now());
-            cluster.schedule.after(delay, () -> tick(ofLife));
+            long delay = Math.max(TICK_NANOS, pausedUntilNanos - cluster.time.nanos());
+            cluster.time.later(delay, () -> tick(ofLife));
         }
     }
 
@@ -138,16 +138,16 @@ final class Host {
     /** Stands still: whatever comes meanwhile is met when it goes on. */
     void pause(long nanos) {
         witness.happened(self, "stands still");
-        pausedUntilNanos = cluster.schedule.now() + nanos;
+        pausedUntilNanos = cluster.time.nanos() + nanos;
     }
 
     private void whenAwake(Runnable task) {
         int ofLife = life;
-        if (cluster.schedule.now() >= pausedUntilNanos) {
+        if (cluster.time.nanos() >= pausedUntilNanos) {
             task.run();
         } else {
-            cluster.schedule.after(
-                    pausedUntilNanos - cluster.schedule.now(),
+            cluster.time.later(
+                    pausedUntilNanos - cluster.time.nanos(),
                     () -> {
                         if (ofLife == life) {
                             whenAwake(task);
@@ -187,7 +187,7 @@ final class Host {
                                 heard,
                                 from,
                                 running.incarnationOf(self),
-                                running.receive(from, heard, cluster.schedule.now())));
+                                running.receive(from, heard, cluster.time.nanos())));
             });
         }
     }
@@ -197,12 +197,12 @@ final class Host {
         Entry entry = running == null ? null : proposal.apply(running);
         if (entry != null) {
             witness.happened(self, "proposes " + Shorthand.of(entry));
-            act(proposer -> proposer.propose(entry, timeoutNanos, cluster.schedule.now()));
+            act(proposer -> proposer.propose(entry, timeoutNanos, cluster.time.nanos()));
         }
     }
 
     void confirm() {
-        act(running -> running.confirm(cluster.schedule.now()));
+        act(running -> running.confirm(cluster.time.nanos()));
     }
 
     private void act(Function<LogNode, Effects> input) {
@@ -249,7 +249,7 @@ final class Host {
         if (!waiting.isEmpty()) {
             int ofLife = life;
             long delay = steadySync ? syncNanos : 1 + random.nextLong(syncNanos);
-            cluster.schedule.after(
+            cluster.time.later(
                     delay,
                     () -> {
                         if (ofLife == life) {
@@ -282,7 +282,7 @@ final class Host {
             LogMessage message = sabotage.said(send.message());
             if (send.to().equals(self)) {
                 int ofLife = life;
-                cluster.schedule.after(
+                cluster.time.later(
                         0,
                         () -> {
                             if (ofLife == life) {

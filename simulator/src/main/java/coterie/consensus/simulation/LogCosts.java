@@ -7,6 +7,7 @@ import coterie.consensus.Notice;
 import coterie.consensus.ProposalOutcome;
 import coterie.consensus.member.LogSettings;
 import coterie.ring.NodeId;
+import coterie.simulator.VirtualTime;
 import java.lang.reflect.RecordComponent;
 import java.util.Collection;
 import java.util.Map;
@@ -24,7 +25,7 @@ public final class LogCosts {
     private static final int DECISIONS = 96;
     private static final long PATIENCE_NANOS = 60_000 * Scenario.MILLIS;
 
-    private final Schedule schedule = new Schedule();
+    private final VirtualTime time = new VirtualTime();
     private final Cluster cluster;
     private long messages;
     private long bytes;
@@ -41,7 +42,7 @@ public final class LogCosts {
         cluster =
                 new Cluster(
                         protocol,
-                        schedule,
+                        time,
                         voters,
                         0,
                         LogSettings.DEFAULT,
@@ -54,7 +55,7 @@ public final class LogCosts {
             host.start();
         }
         decide(cluster.host(1), 1);
-        schedule.runUntil(schedule.now() + random.nextLong(1_000, 2_000) * Scenario.MILLIS);
+        time.pass(random.nextLong(1_000, 2_000));
     }
 
     private Host host(boolean leads) {
@@ -66,7 +67,7 @@ public final class LogCosts {
 
     /** Proposes so many at once, and returns how long it takes until all are decided. */
     private double decide(Host host, int count) {
-        long begun = schedule.now();
+        long begun = time.nanos();
         decided = 0;
         for (int i = 0; i < count; i++) {
             host.propose(
@@ -76,13 +77,13 @@ public final class LogCosts {
                     PATIENCE_NANOS);
         }
         while (decided < count) {
-            if (schedule.now() - begun > PATIENCE_NANOS) {
+            if (time.nanos() - begun > PATIENCE_NANOS) {
                 throw new IllegalStateException("nothing is decided");
             }
-            schedule.runUntil(schedule.now() + Scenario.MILLIS);
+            time.advance(Scenario.MILLIS);
         }
         // The followers' disks come to rest, so that the next proposal does not wait for them.
-        schedule.runUntil(schedule.now() + 2 * (SYNC_MILLIS + MESSAGE_MILLIS) * Scenario.MILLIS);
+        time.pass(2 * (SYNC_MILLIS + MESSAGE_MILLIS));
         return (double) (decidedNanos - begun) / Scenario.MILLIS;
     }
 
@@ -150,7 +151,7 @@ public final class LogCosts {
         public void noticed(NodeId node, Notice notice, Ledger ledger) {
             if (notice instanceof ProposalOutcome.Decided) {
                 decided++;
-                decidedNanos = schedule.now();
+                decidedNanos = time.nanos();
             }
         }
 

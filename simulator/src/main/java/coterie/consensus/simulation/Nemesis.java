@@ -40,17 +40,16 @@ final class Nemesis {
         for (Host host : cluster.hosts()) {
             host.disk(scenario.syncNanos(), false);
             boolean late = random.nextInt(5) == 0;
-            cluster.schedule.after(
-                    late ? random.nextLong(3_000 * Scenario.MILLIS) : 0, host::start);
+            cluster.time.later(late ? random.nextLong(3_000 * Scenario.MILLIS) : 0, host::start);
         }
         next();
     }
 
     private void next() {
-        cluster.schedule.after(
+        cluster.time.later(
                 1 + random.nextLong(scenario.paceNanos()),
                 () -> {
-                    if (cluster.schedule.now() < scenario.troubleNanos()) {
+                    if (cluster.time.nanos() < scenario.troubleNanos()) {
                         trouble(anyHost());
                         next();
                     }
@@ -94,7 +93,7 @@ final class Nemesis {
         if (host.isUp()) {
             host.crash();
             long most = random.nextBoolean() ? 20 : 2_000;
-            cluster.schedule.after(random.nextLong(most * Scenario.MILLIS), host::start);
+            cluster.time.later(random.nextLong(most * Scenario.MILLIS), host::start);
         }
     }
 
@@ -113,14 +112,14 @@ final class Nemesis {
      * founded the log: it would found another.
      */
     private void wipe(Host host) {
-        boolean rested = cluster.schedule.now() - lastWipeNanos > 2 * TIMEOUT_NANOS;
+        boolean rested = cluster.time.nanos() - lastWipeNanos > 2 * TIMEOUT_NANOS;
         boolean onlyFounder = scenario.founders() == 1;
         if (wipesLeft > 0 && !onlyFounder && rested && isWhole() && voters().size() >= 3) {
             wipesLeft--;
-            lastWipeNanos = cluster.schedule.now();
+            lastWipeNanos = cluster.time.nanos();
             host.crash();
             host.wipe();
-            cluster.schedule.after(random.nextLong(1_000 * Scenario.MILLIS), host::start);
+            cluster.time.later(random.nextLong(1_000 * Scenario.MILLIS), host::start);
         }
     }
 

@@ -3,6 +3,7 @@ package coterie.consensus.simulation;
 import coterie.consensus.Entry;
 import coterie.consensus.ProposalId;
 import coterie.consensus.member.LogEvent;
+import coterie.simulator.VirtualTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -31,12 +32,12 @@ final class Simulation {
 
     static Result run(Scenario scenario) {
         SplittableRandom random = new SplittableRandom(scenario.seed());
-        Schedule schedule = new Schedule();
-        Judge judge = new Judge(schedule::now);
+        VirtualTime time = new VirtualTime();
+        Judge judge = new Judge(time::nanos);
         Cluster cluster =
                 new Cluster(
                         scenario.protocol(),
-                        schedule,
+                        time,
                         scenario.founders(),
                         scenario.joiners(),
                         Scenario.SETTINGS,
@@ -47,12 +48,12 @@ final class Simulation {
 
         cluster.network(scenario.loss(), 100_000, scenario.slowestNanos());
         nemesis.begin();
-        schedule.runUntil(scenario.troubleNanos());
+        time.advance(scenario.troubleNanos());
 
         cluster.network(0, 500_000, 5 * Scenario.MILLIS);
         cluster.cutOff(Set.of());
         cluster.hosts().forEach(Host::start);
-        schedule.runUntil(scenario.troubleNanos() + REST_NANOS);
+        time.advance(REST_NANOS);
         List<ProposalId> last = new ArrayList<>();
         for (Host host : cluster.hosts()) {
             Entry.Command command = nemesis.propose(host, LAST_NANOS);
@@ -60,7 +61,7 @@ final class Simulation {
                 last.add(command.id());
             }
         }
-        schedule.runUntil(schedule.now() + LAST_NANOS);
+        time.advance(LAST_NANOS);
         judge.close(cluster.hosts(), last);
         long slots =
                 cluster.hosts().stream()

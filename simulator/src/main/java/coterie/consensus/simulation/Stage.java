@@ -1,5 +1,7 @@
 package coterie.consensus.simulation;
 
+import coterie.simulator.Network;
+import coterie.simulator.VirtualTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -12,20 +14,16 @@ final class Stage {
     /** A run of a thousand nodes is counted, and not told. */
     private static final int MOST_STEPS = 1_000;
 
-    private final Schedule schedule = new Schedule();
+    private final VirtualTime time = new VirtualTime();
     private final Network network;
     private final Set<String> down = new TreeSet<>();
     private final List<Play.Step> steps = new ArrayList<>();
     private long messages;
 
     Stage(long seed, double loss, long quickestMillis, long slowestMillis) {
-        network =
-                new Network(
-                        schedule,
-                        new SplittableRandom(seed),
-                        loss,
-                        quickestMillis * Scenario.MILLIS,
-                        slowestMillis * Scenario.MILLIS);
+        network = new Network(time, new SplittableRandom(seed));
+        network.setFaults(loss, loss / 2);
+        network.setDelay(quickestMillis * Scenario.MILLIS, slowestMillis * Scenario.MILLIS);
     }
 
     SplittableRandom random() {
@@ -33,7 +31,7 @@ final class Stage {
     }
 
     long millis() {
-        return schedule.now() / Scenario.MILLIS;
+        return time.nanos() / Scenario.MILLIS;
     }
 
     long messages() {
@@ -41,16 +39,16 @@ final class Stage {
     }
 
     void pass(long millis) {
-        schedule.runUntil(schedule.now() + millis * Scenario.MILLIS);
+        time.pass(millis);
     }
 
     /** A timer of a process, which is void if that is down then. */
     void after(long millis, String who, Runnable task) {
-        schedule.after(millis * Scenario.MILLIS, () -> ifUp(who, task));
+        time.later(millis * Scenario.MILLIS, () -> ifUp(who, task));
     }
 
     void send(String from, String to, String text, Runnable arrival) {
-        boolean lost = network.loses() || down.contains(to);
+        boolean lost = network.drops() || down.contains(to);
         messages++;
         step(from, to, lost, text);
         if (!lost) {
@@ -80,7 +78,7 @@ final class Stage {
 
     private void step(String from, @Nullable String to, boolean lost, String text) {
         if (steps.size() < MOST_STEPS) {
-            steps.add(Play.Step.at(schedule.now(), from, to, lost, text));
+            steps.add(Play.Step.at(time.nanos(), from, to, lost, text));
         }
     }
 

@@ -9,6 +9,7 @@ import coterie.consensus.member.LogNode;
 import coterie.consensus.member.Persist;
 import coterie.consensus.paxos.PaxosMessage;
 import coterie.ring.NodeId;
+import coterie.simulator.VirtualTime;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -27,9 +28,9 @@ final class Transcript implements Witness {
 
     private static final long TIMEOUT_NANOS = 5_000 * Scenario.MILLIS;
 
-    private final Schedule schedule = new Schedule();
+    private final VirtualTime time = new VirtualTime();
     private final Cluster cluster;
-    private final Judge judge = new Judge(schedule::now);
+    private final Judge judge = new Judge(time::nanos);
     private final Map<String, LogMessage> lastOfKind = new TreeMap<>();
     private final List<Play.Step> steps = new ArrayList<>();
     private final Map<String, Runnable> hidden = new TreeMap<>();
@@ -44,7 +45,7 @@ final class Transcript implements Witness {
         cluster =
                 new Cluster(
                         protocol,
-                        schedule,
+                        time,
                         founders,
                         joiners,
                         Scenario.SETTINGS,
@@ -97,7 +98,7 @@ final class Transcript implements Witness {
 
     void record() {
         recording = true;
-        beganNanos = schedule.now();
+        beganNanos = time.nanos();
     }
 
     /** From now on a message takes so long. */
@@ -106,7 +107,7 @@ final class Transcript implements Witness {
     }
 
     void pass(long millis) {
-        schedule.runUntil(schedule.now() + millis * Scenario.MILLIS);
+        time.pass(millis);
     }
 
     void propose(int number, String command) {
@@ -152,7 +153,7 @@ final class Transcript implements Witness {
 
     private void line(String who, String what) {
         if (recording) {
-            steps.add(Play.Step.at(schedule.now() - beganNanos, who, null, false, what));
+            steps.add(Play.Step.at(time.nanos() - beganNanos, who, null, false, what));
         }
     }
 
@@ -176,7 +177,7 @@ final class Transcript implements Witness {
         }
         Play.Step step =
                 Play.Step.at(
-                        schedule.now() - beganNanos,
+                        time.nanos() - beganNanos,
                         from.value(),
                         to.value(),
                         lost,

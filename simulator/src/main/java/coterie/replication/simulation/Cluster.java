@@ -12,6 +12,8 @@ import coterie.ring.NodeId;
 import coterie.ring.Partitioner;
 import coterie.ring.Ring;
 import coterie.ring.Topology;
+import coterie.simulator.Clock;
+import coterie.simulator.Network;
 import coterie.storage.CoordinatedWrite;
 import coterie.storage.StoredRecord;
 import coterie.storage.version.Dot;
@@ -39,6 +41,7 @@ final class Cluster {
     private final Narrator narrator;
     private final Findings findings;
     private final Network network;
+    private double breakage;
     private final Map<NodeId, Machine> machines = new TreeMap<>();
     private final Map<Key, KeyHistory> histories = new TreeMap<>();
     private final Map<Key, Promises> promises = new TreeMap<>();
@@ -61,7 +64,8 @@ final class Cluster {
         this.schedule = schedule;
         this.narrator = narrator;
         this.findings = new Findings(schedule);
-        this.network = new Network(random.split(), scenario.pace(), scenario.weather());
+        this.network = new Network(schedule.time(), random.split());
+        setWeather(scenario.weather());
         IssuedDots issued = new IssuedDots(findings);
         for (Key key : scenario.keys()) {
             KeyHistory history = new KeyHistory(key, findings, issued);
@@ -319,6 +323,17 @@ final class Cluster {
         return findings;
     }
 
+    private void setWeather(Scenario.Weather weather) {
+        network.setDelay(() -> scenario.pace().messageNanos(network.random(), weather));
+        network.setFaults(weather.dropped(), weather.doubled());
+        breakage = weather.broken();
+    }
+
+    /** Draws whether a connection breaks after its next message. */
+    boolean breaksConnection() {
+        return network.random().nextDouble() < breakage;
+    }
+
     Network network() {
         return network;
     }
@@ -336,7 +351,8 @@ final class Cluster {
     /** All trouble is over, and so is all work. */
     void heals() {
         healing = true;
-        network.heal();
+        network.mend();
+        setWeather(Scenario.Weather.FAIR);
     }
 
     /** All nodes take part in strong keys from now on. */

@@ -3,6 +3,7 @@ package coterie.replication.simulation;
 import coterie.replication.message.Message;
 import coterie.replication.message.MessageCodec;
 import coterie.ring.NodeId;
+import coterie.simulator.Network;
 import coterie.storage.codec.MalformedException;
 import java.util.ArrayList;
 import java.util.List;
@@ -103,7 +104,7 @@ final class Link {
     private void transmit(Packet packet) {
         Network network = cluster.network();
         boolean lost = network.drops() || network.isCut(owner.self(), peer);
-        int copies = lost ? 0 : network.doubles() ? 2 : 1;
+        int copies = lost ? 0 : network.copies();
         if (lost) {
             lost(packet);
         }
@@ -116,7 +117,7 @@ final class Link {
                             name(packet.name()),
                             () -> arrive(there, packet, again));
         }
-        if (network.breaks()) {
+        if (cluster.breaksConnection()) {
             later(network.delayNanos(), "break", this::lose);
         }
     }

@@ -3,6 +3,7 @@ package coterie.replication.simulation;
 import coterie.replication.rollback.Lives;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
+import coterie.simulator.Clock;
 import coterie.storage.Held;
 import coterie.storage.Hint;
 import coterie.storage.codec.MalformedException;

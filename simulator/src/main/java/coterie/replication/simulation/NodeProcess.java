@@ -13,9 +13,9 @@ import coterie.replication.shard.RingSettings;
 import coterie.replication.shard.ShardParts;
 import coterie.replication.simulation.Link.Packet;
 import coterie.ring.NodeId;
+import coterie.simulator.Frames;
 import coterie.storage.SiblingLimits;
 import coterie.storage.codec.MalformedException;
-import coterie.storage.codec.Output;
 import coterie.storage.core.SimulatedShard;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -220,9 +220,7 @@ final class NodeProcess {
                     new byte[0],
                     message);
         }
-        Output out = new Output(256);
-        MessageCodec.encode(message, out);
-        return new Packet(message.getClass().getSimpleName(), out.toBytes(), null);
+        return new Packet(message.getClass().getSimpleName(), Frames.encode(message), null);
     }
 
     /** A message has come. */

@@ -18,6 +18,7 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PreferenceList;
 import coterie.ring.Target;
+import coterie.simulator.Network;
 import coterie.storage.Change;
 import coterie.storage.Merge;
 import coterie.storage.SharedRecord;

@@ -1,41 +1,25 @@
 package coterie.replication.simulation;
 
-import java.util.PriorityQueue;
+import coterie.simulator.VirtualTime;
 
-/**
- * Virtual time: everything that will happen, in order. Time stands still while something happens
- * and then jumps to the next.
- *
- * <p>What is due at the same time happens in the order in which it was planned.
- */
+/** The virtual time of a cluster simulation, in which every task has a name and is traced. */
 final class Schedule {
 
-    private final PriorityQueue<Entry> entries = new PriorityQueue<>();
+    private final VirtualTime time = new VirtualTime();
     private final Trace trace;
-    private long now;
-    private long planned;
 
     Schedule(Trace trace) {
         this.trace = trace;
     }
 
-    private record Entry(long at, long sequence, String what, Runnable task)
-            implements Comparable<Entry> {
-
-        @Override
-        public int compareTo(Entry other) {
-            return at != other.at
-                    ? Long.compare(at, other.at)
-                    : Long.compare(sequence, other.sequence);
-        }
-    }
-
     /** Plans a task. */
     void after(long delayNanos, String what, Runnable task) {
-        if (delayNanos < 0) {
-            throw new IllegalArgumentException("a delay of " + delayNanos + " ns for " + what);
-        }
-        entries.add(new Entry(now + delayNanos, planned++, what, task));
+        time.later(
+                delayNanos,
+                () -> {
+                    note(what, "");
+                    task.run();
+                });
     }
 
     /**
@@ -43,29 +27,24 @@ final class Schedule {
      * to that time.
      */
     boolean step(long untilNanos) {
-        Entry next = entries.peek();
-        if (next == null || next.at > untilNanos) {
-            now = Math.max(now, untilNanos);
-            return false;
-        }
-        entries.remove();
-        now = next.at;
-        trace.note(now, next.what, "");
-        next.task.run();
-        return true;
+        return time.step(untilNanos);
     }
 
     /** Nanoseconds since the run began. */
     long now() {
-        return now;
+        return time.nanos();
+    }
+
+    VirtualTime time() {
+        return time;
     }
 
     /** Records something that happens now. */
     void note(String what, String details) {
-        trace.note(now, what, details);
+        trace.note(now(), what, details);
     }
 
     void note(String what, byte[] details) {
-        trace.note(now, what, details);
+        trace.note(now(), what, details);
     }
 }

@@ -1,18 +1,17 @@
 package coterie.replication.simulation;
 
-import coterie.replication.message.Message;
-import coterie.replication.shard.Environment;
-import coterie.ring.NodeId;
+import coterie.simulator.FakeEnvironment;
 import java.util.SplittableRandom;
-import java.util.random.RandomGenerator;
 
-/** A shard's world in virtual time. */
-final class SimulatedEnvironment implements Environment {
+/**
+ * A shard's environment in the cluster simulation, with its machine's clocks and planted faults.
+ */
+final class SimulatedEnvironment extends FakeEnvironment {
 
     private final Schedule schedule;
     private final NodeProcess process;
     private final SimulatedMailbox mailbox;
-    private final SplittableRandom random;
+
     private final String timerName;
 
     SimulatedEnvironment(
@@ -21,10 +20,10 @@ final class SimulatedEnvironment implements Environment {
             SimulatedMailbox mailbox,
             SplittableRandom random,
             String name) {
+        super(schedule.time(), random, process::send);
         this.schedule = schedule;
         this.process = process;
         this.mailbox = mailbox;
-        this.random = random;
         this.timerName = name + " timer";
     }
 
@@ -39,55 +38,17 @@ final class SimulatedEnvironment implements Environment {
     }
 
     @Override
-    public RandomGenerator random() {
-        return random;
-    }
-
-    @Override
-    public void send(NodeId to, Message message) {
-        process.send(to, message);
-    }
-
-    @Override
-    public Timer after(long delayNanos, Runnable task) {
-        OneShot timer = new OneShot(task);
+    protected void schedule(long delayNanos, OneShot timer) {
         if (process.sabotage().losesTimer(delayNanos)) {
-            return timer;
+            return;
         }
         schedule.after(
                 process.machine().clock().realNanos(process.sabotage().timerNanos(delayNanos)),
                 timerName,
                 () -> {
                     if (timer.isPending() && process.isAlive()) {
-                        mailbox.post(timer::fire);
+                        mailbox.post(timer);
                     }
                 });
-        return timer;
-    }
-
-    /** A timer that may still be cancelled while its task waits in the mailbox. */
-    private static final class OneShot implements Timer {
-        private final Runnable task;
-        private boolean pending = true;
-
-        OneShot(Runnable task) {
-            this.task = task;
-        }
-
-        boolean isPending() {
-            return pending;
-        }
-
-        void fire() {
-            if (pending) {
-                pending = false;
-                task.run();
-            }
-        }
-
-        @Override
-        public void cancel() {
-            pending = false;
-        }
     }
 }

@@ -3,7 +3,6 @@ package coterie.replication.transaction;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.replication.Troupe;
-import coterie.replication.VirtualTime;
 import coterie.replication.agreed.Command;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
@@ -19,6 +18,7 @@ import coterie.replication.register.State;
 import coterie.replication.transaction.CommitPlay.Fate;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
+import coterie.simulator.VirtualTime;
 import coterie.storage.version.Content;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.consensus.Bytes;
 import coterie.consensus.Entry;
 import coterie.consensus.member.LogNode;
+import coterie.simulator.VirtualTime;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -16,8 +17,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 class FoundingTest {
     private final LogProtocol protocol;
 
-    private final Schedule schedule = new Schedule();
-    private final Judge judge = new Judge(schedule::now);
+    private final VirtualTime time = new VirtualTime();
+    private final Judge judge = new Judge(time::nanos);
 
     FoundingTest(LogProtocol protocol) {
         this.protocol = protocol;
@@ -27,7 +28,7 @@ class FoundingTest {
         Cluster cluster =
                 new Cluster(
                         protocol,
-                        schedule,
+                        time,
                         number,
                         0,
                         Scenario.SETTINGS,
@@ -39,7 +40,7 @@ class FoundingTest {
     }
 
     private void pass(long millis) {
-        schedule.runUntil(schedule.now() + millis * Scenario.MILLIS);
+        time.pass(millis);
     }
 
     private static void propose(Host host, String command) {

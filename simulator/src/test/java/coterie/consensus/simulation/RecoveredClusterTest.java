@@ -9,6 +9,7 @@ import coterie.consensus.member.LogEvent;
 import coterie.consensus.member.LogNode;
 import coterie.consensus.paxos.Recovery;
 import coterie.ring.NodeId;
+import coterie.simulator.VirtualTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -20,12 +21,12 @@ import org.junit.jupiter.api.Test;
 /** Five founders, of whom three go away for good, and come back nevertheless. */
 class RecoveredClusterTest {
 
-    private final Schedule schedule = new Schedule();
-    private final Judge judge = new Judge(schedule::now);
+    private final VirtualTime time = new VirtualTime();
+    private final Judge judge = new Judge(time::nanos);
     private final Cluster cluster =
             new Cluster(
                     LogProtocol.PAXOS,
-                    schedule,
+                    time,
                     5,
                     0,
                     Scenario.SETTINGS,
@@ -34,7 +35,7 @@ class RecoveredClusterTest {
                     judge);
 
     private void pass(long millis) {
-        schedule.runUntil(schedule.now() + millis * Scenario.MILLIS);
+        time.pass(millis);
     }
 
     private void propose(int number, String command) {

@@ -75,9 +75,9 @@ class AgreementTest {
     }
 
     private static int timersFired(Quartet quartet, NodeId node, long nanos) {
-        int before = quartet.life(node).timersFired;
+        int before = quartet.life(node).environment.timersFired();
         quartet.run(nanos);
-        return quartet.life(node).timersFired - before;
+        return quartet.life(node).environment.timersFired() - before;
     }
 
     @Test
@@ -89,14 +89,14 @@ class AgreementTest {
         }
         NodeId follower = N1.equals(quartet.life(N1).agreement.view().leader()) ? N2 : N1;
 
-        quartet.loss = 1;
+        quartet.network.setFaults(1, 0);
         propose(quartet, N4, set("a", 2));
         assertThat(timersFired(quartet, N4, SECOND)).as("with a proposal").isEqualTo(20);
         assertThat(timersFired(quartet, follower, SECOND))
                 .as("without a heartbeat")
                 .isBetween(15, 20);
 
-        quartet.loss = 0;
+        quartet.network.setFaults(0, 0);
         quartet.run(20 * SECOND);
         assertThat(timersFired(quartet, N4, 10 * SECOND)).as("at rest again").isEqualTo(40);
     }
@@ -107,7 +107,7 @@ class AgreementTest {
         quartet.run(10 * SECOND);
         NodeId leader = Objects.requireNonNull(quartet.life(N1).agreement.view().leader());
 
-        quartet.loss = 1;
+        quartet.network.setFaults(1, 0);
         quartet.run(SECOND);
 
         assertThat(timersFired(quartet, leader, SECOND / 4)).isEqualTo(5);
@@ -297,7 +297,7 @@ class AgreementTest {
                     SplittableRandom random = new SplittableRandom(seed);
                     Quartet quartet = new Quartet(seed, 4);
                     quartet.run(10 * SECOND);
-                    quartet.loss = 0.2;
+                    quartet.network.setFaults(0.2, 0);
                     List<Runnable> checks = new ArrayList<>();
                     for (int i = 0; i < 30; i++) {
                         trouble(quartet, random);
@@ -309,7 +309,7 @@ class AgreementTest {
                         }
                         quartet.run(random.nextLong(3 * SECOND));
                     }
-                    quartet.loss = 0;
+                    quartet.network.setFaults(0, 0);
                     quartet.nodes().stream()
                             .filter(node -> !quartet.isUp(node))
                             .toList()

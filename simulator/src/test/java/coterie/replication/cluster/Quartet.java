@@ -5,25 +5,23 @@ import coterie.replication.agreed.AgreedCodec;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.message.Consensus;
 import coterie.replication.message.Message;
-import coterie.replication.message.MessageCodec;
 import coterie.replication.paxos.DurableStateCodec;
 import coterie.replication.paxos.PaxosLog;
-import coterie.replication.shard.Environment;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
+import coterie.simulator.FakeEnvironment;
+import coterie.simulator.Frames;
+import coterie.simulator.Network;
+import coterie.simulator.VirtualTime;
 import coterie.storage.codec.MalformedException;
-import coterie.storage.codec.Output;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
-import java.util.PriorityQueue;
 import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,8 +33,8 @@ final class Quartet {
     static final long MILLIS = 1_000_000;
 
     private final SplittableRandom random;
-    private final PriorityQueue<Task> tasks =
-            new PriorityQueue<>(Comparator.comparingLong(Task::at).thenComparingLong(Task::order));
+    private final VirtualTime time = new VirtualTime();
+    final Network network;
     private final SortedMap<NodeId, Life> lives = new TreeMap<>();
     private final SortedMap<NodeId, byte[]> disks = new TreeMap<>();
     private final SortedMap<Integer, byte[]> states = new TreeMap<>();
@@ -44,15 +42,10 @@ final class Quartet {
     private final List<NodeId> nodes = new ArrayList<>();
     private final AgreedState founding;
     private final int voters;
-    private long now;
-    private long order;
-    double loss;
     boolean disksStandStill;
     final List<String> saidUnsaved = new ArrayList<>();
     final List<String> notUnderstood = new ArrayList<>();
     int saves;
-
-    private record Task(long at, long order, Runnable run) {}
 
     Quartet(long seed, int size) {
         this(seed, size, 3);
@@ -63,6 +56,8 @@ final class Quartet {
      */
     Quartet(long seed, int size, int voters) {
         this.random = new SplittableRandom(seed);
+        this.network = new Network(time, random);
+        network.setDelay(1, 20 * MILLIS);
         this.voters = voters;
         for (int i = 1; i <= size; i++) {
             nodes.add(new NodeId("n" + i));
@@ -77,20 +72,15 @@ final class Quartet {
     }
 
     /** One life of a node. */
-    final class Life implements Environment, AgreementListener {
+    final class Life implements AgreementListener {
         private final NodeId self;
-        private final RandomGenerator chance = random.split();
+        final FakeEnvironment environment = new FakeEnvironment(time, random.split(), this::send);
         final Agreement agreement;
-        int timersFired;
         private @Nullable Runnable unfinished;
 
         Life(NodeId self, LogState found) {
             this.self = self;
-            this.agreement = new Agreement(self, found, this::save, this, this);
-        }
-
-        private boolean isAlive() {
-            return lives.get(self) == this;
+            this.agreement = new Agreement(self, found, this::save, environment, this);
         }
 
         private void save(byte[] state, Runnable durable) {
@@ -103,7 +93,7 @@ final class Quartet {
         }
 
         private void finish(byte[] state, Runnable durable) {
-            later(
+            environment.later(
                     random.nextLong(10 * MILLIS),
                     () -> {
                         if (disksStandStill) {
@@ -116,58 +106,12 @@ final class Quartet {
                     });
         }
 
-        private void later(long delay, Runnable task) {
-            tasks.add(
-                    new Task(
-                            now + delay,
-                            order++,
-                            () -> {
-                                if (isAlive()) {
-                                    task.run();
-                                }
-                            }));
-        }
-
-        @Override
-        public long nanos() {
-            return now;
-        }
-
-        @Override
-        public long wallMillis() {
-            return 0;
-        }
-
-        @Override
-        public RandomGenerator random() {
-            return chance;
-        }
-
-        @Override
-        public void send(NodeId to, Message message) {
-            byte[] bytes = encode(message);
+        private void send(NodeId to, Message message) {
+            byte[] bytes = Frames.encode(message);
             if (disksStandStill && message instanceof Consensus consensus) {
                 saidUnsaved.add(consensus.message().getClass().getSimpleName());
             }
-            if (!to.equals(self) && random.nextDouble() < loss) {
-                return;
-            }
-            long delay = to.equals(self) ? 1 : 1 + random.nextLong(20 * MILLIS);
-            tasks.add(new Task(now + delay, order++, () -> deliver(self, to, bytes)));
-        }
-
-        @Override
-        public Timer after(long delayNanos, Runnable task) {
-            boolean[] isCancelled = {false};
-            later(
-                    delayNanos,
-                    () -> {
-                        if (!isCancelled[0]) {
-                            timersFired++;
-                            task.run();
-                        }
-                    });
-            return () -> isCancelled[0] = true;
+            network.send(self, to, () -> deliver(self, to, bytes));
         }
 
         /** Each command sets a bucket of its own: as many buckets, as many commands. */
@@ -194,22 +138,10 @@ final class Quartet {
         }
     }
 
-    private static byte[] encode(Message message) {
-        Output out = new Output();
-        MessageCodec.encode(message, out);
-        return out.toBytes();
-    }
-
     private void deliver(NodeId from, NodeId to, byte[] bytes) {
         Life life = lives.get(to);
         if (life != null) {
-            try {
-                MessageCodec.Known known =
-                        (MessageCodec.Known) MessageCodec.decode(bytes, 0, bytes.length);
-                life.agreement.received(from, ((Consensus) known.message()).message());
-            } catch (MalformedException e) {
-                throw new IllegalStateException(e);
-            }
+            life.agreement.received(from, ((Consensus) Frames.decode(bytes)).message());
         }
     }
 
@@ -235,6 +167,7 @@ final class Quartet {
                                                 Founding.snapshot(founding, voters), random)));
         try {
             Life life = new Life(node, DurableStateCodec.decode(disk));
+            crash(node);
             lives.put(node, life);
             AgreedState known = life.agreement.state();
             if (known != null) {
@@ -247,7 +180,10 @@ final class Quartet {
     }
 
     void crash(NodeId node) {
-        lives.remove(node);
+        Life gone = lives.remove(node);
+        if (gone != null) {
+            gone.environment.crash();
+        }
     }
 
     /** What is on the node's disk, for {@link #putBack}. */
@@ -267,13 +203,7 @@ final class Quartet {
     }
 
     void run(long nanos) {
-        long until = now + nanos;
-        while (!tasks.isEmpty() && tasks.element().at() <= until) {
-            Task task = tasks.remove();
-            now = Math.max(now, task.at());
-            task.run().run();
-        }
-        now = until;
+        time.advance(nanos);
     }
 
     byte[] state(NodeId node) {

@@ -9,7 +9,6 @@ import coterie.replication.agreed.HostPort;
 import coterie.replication.message.Consensus;
 import coterie.replication.message.LeaseGrant;
 import coterie.replication.message.Message;
-import coterie.replication.message.MessageCodec;
 import coterie.replication.message.RingReport;
 import coterie.replication.paxos.DurableStateCodec;
 import coterie.replication.paxos.PaxosLog;
@@ -23,14 +22,15 @@ import coterie.ring.Ring;
 import coterie.ring.RingChange;
 import coterie.ring.Topology;
 import coterie.ring.Undertaking;
+import coterie.simulator.Frames;
+import coterie.simulator.Network;
+import coterie.simulator.VirtualTime;
 import coterie.storage.codec.MalformedException;
-import coterie.storage.codec.Output;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.PriorityQueue;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.SplittableRandom;
@@ -53,8 +53,8 @@ final class Rehearsal {
     static final RingSettings SETTINGS = new RingSettings(10 * SECOND, 3);
 
     private final SplittableRandom random;
-    private final PriorityQueue<Task> tasks =
-            new PriorityQueue<>(Comparator.comparingLong(Task::at).thenComparingLong(Task::order));
+    final VirtualTime time = new VirtualTime();
+    final Network network;
     final SortedMap<NodeId, Understudy> lives = new TreeMap<>();
     private final SortedMap<NodeId, byte[]> disks = new TreeMap<>();
 
@@ -62,7 +62,7 @@ final class Rehearsal {
     final SortedMap<NodeId, Long> diskIds = new TreeMap<>();
 
     private final SortedMap<Epoch, SortedSet<NodeId>> fetched = new TreeMap<>();
-    final SortedSet<NodeId> cutOff = new TreeSet<>();
+    final Set<NodeId> cutOff;
     final List<Membership> epochs = new ArrayList<>();
 
     /** The lease that a node is configured with at its next start, if it is not the usual one. */
@@ -74,17 +74,15 @@ final class Rehearsal {
     /** Planted fault: a node sees no member that could take a voter's seat. */
     boolean nonVotersSeemUnreachable;
 
-    double loss;
     boolean nobodyFetches;
     boolean nobodyHandsOver;
     boolean allUnderstand = true;
-    private long now;
-    private long order;
-
-    private record Task(long at, long order, Runnable run) {}
 
     Rehearsal(long seed, int founders) {
         this.random = new SplittableRandom(seed);
+        this.network = new Network(time, random);
+        this.cutOff = network.isolated();
+        network.setDelay(1, 20 * MILLIS);
         List<NodeId> nodes = new ArrayList<>();
         for (int i = 1; i <= founders; i++) {
             nodes.add(new NodeId("n" + i));
@@ -105,7 +103,7 @@ final class Rehearsal {
     }
 
     long now() {
-        return now;
+        return time.nanos();
     }
 
     SplittableRandom random() {
@@ -116,6 +114,7 @@ final class Rehearsal {
     void start(NodeId node) {
         try {
             Understudy life = new Understudy(this, node, DurableStateCodec.decode(disk(node)));
+            crash(node);
             lives.put(node, life);
             life.start();
         } catch (MalformedException e) {
@@ -139,7 +138,10 @@ final class Rehearsal {
     }
 
     void crash(NodeId node) {
-        lives.remove(node);
+        Understudy gone = lives.remove(node);
+        if (gone != null) {
+            gone.environment.crash();
+        }
     }
 
     /** A node with an empty disk comes, which has heard of a member. */
@@ -176,59 +178,33 @@ final class Rehearsal {
         return propose(by, new Command.Begin(change, null));
     }
 
-    void later(long delayNanos, Runnable task) {
-        tasks.add(new Task(now + delayNanos, order++, task));
-    }
-
     void run(long nanos) {
-        long until = now + nanos;
-        while (!tasks.isEmpty() && tasks.element().at() <= until) {
-            Task task = tasks.remove();
-            now = Math.max(now, task.at());
-            task.run().run();
-        }
-        now = until;
+        time.advance(nanos);
     }
 
     void send(NodeId from, NodeId to, Message message) {
-        Output out = new Output();
-        MessageCodec.encode(message, out);
-        byte[] bytes = out.toBytes();
-        boolean isOwn = from.equals(to);
-        if (!isOwn && (random.nextDouble() < loss || isCut(from, to))) {
-            return;
-        }
-        later(isOwn ? 1 : 1 + random.nextLong(20 * MILLIS), () -> deliver(from, to, bytes));
-    }
-
-    private boolean isCut(NodeId from, NodeId to) {
-        return cutOff.contains(from) != cutOff.contains(to);
+        byte[] bytes = Frames.encode(message);
+        network.send(
+                from,
+                to,
+                () -> {
+                    Understudy life = lives.get(to);
+                    if (life != null) {
+                        life.environment.run(() -> deliver(from, life, Frames.decode(bytes)));
+                    }
+                });
     }
 
     boolean isReachable(NodeId from, NodeId to) {
-        return from.equals(to) || (lives.containsKey(to) && !isCut(from, to));
+        return from.equals(to) || (lives.containsKey(to) && !network.isCut(from, to));
     }
 
-    private void deliver(NodeId from, NodeId to, byte[] bytes) {
-        Understudy life = lives.get(to);
-        if (life == null) {
-            return;
-        }
-        if (now < life.pausedUntil) {
-            later(life.pausedUntil - now, () -> deliver(from, to, bytes));
-            return;
-        }
-        try {
-            MessageCodec.Known known =
-                    (MessageCodec.Known) MessageCodec.decode(bytes, 0, bytes.length);
-            switch (known.message()) {
-                case Consensus consensus -> life.agreement.received(from, consensus.message());
-                case RingReport report -> life.duties.received(from, report);
-                case LeaseGrant grant -> life.duties.received(from, grant);
-                default -> throw new IllegalStateException("unexpected " + known.message());
-            }
-        } catch (MalformedException e) {
-            throw new IllegalStateException(e);
+    private void deliver(NodeId from, Understudy life, Message message) {
+        switch (message) {
+            case Consensus consensus -> life.agreement.received(from, consensus.message());
+            case RingReport report -> life.duties.received(from, report);
+            case LeaseGrant grant -> life.duties.received(from, grant);
+            default -> throw new IllegalStateException("unexpected " + message);
         }
         checkThatQuorumsMeet();
     }

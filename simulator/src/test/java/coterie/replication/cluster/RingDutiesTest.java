@@ -298,7 +298,7 @@ class RingDutiesTest {
         Rehearsal rehearsal = settled(11, 5);
         NodeId leader = leader(rehearsal);
         NodeId other = anotherThan(leader);
-        rehearsal.life(leader).pausedUntil = rehearsal.now() + 60 * SECOND;
+        rehearsal.life(leader).environment.pause(60 * SECOND);
         rehearsal.run(20 * SECOND);
         rehearsal.propose(other, new RingChange.Leave(N5, false));
         rehearsal.run(120 * SECOND);
@@ -333,7 +333,7 @@ class RingDutiesTest {
         Membership known = rehearsal.epochs.getLast();
         List<NodeId> members = List.copyOf(known.states().keySet());
         NodeId member = members.get(random.nextInt(members.size()));
-        rehearsal.loss = random.nextInt(3) == 0 ? 0.1 : 0;
+        rehearsal.network.setFaults(random.nextInt(3) == 0 ? 0.1 : 0, 0);
         switch (random.nextInt(11)) {
             case 0 -> rehearsal.propose(any, new RingChange.Leave(member, false));
             case 1 -> {
@@ -357,9 +357,7 @@ class RingDutiesTest {
                 }
             }
             case 7 -> rehearsal.cutOff.clear();
-            case 8 ->
-                    rehearsal.life(any).pausedUntil =
-                            rehearsal.now() + random.nextLong(40 * SECOND);
+            case 8 -> rehearsal.life(any).environment.pause(random.nextLong(40 * SECOND));
             case 9 -> rehearsal.replaceDisk(member, random.nextLong());
             default -> rehearsal.propose(any, new RingChange.Remove(member, false));
         }
@@ -379,7 +377,7 @@ class RingDutiesTest {
     }
 
     private static void endsQuietly(Rehearsal rehearsal) {
-        rehearsal.loss = 0;
+        rehearsal.network.setFaults(0, 0);
         rehearsal.cutOff.clear();
         rehearsal.run(45 * SECOND);
         for (int i = 0; i < 3; i++) {
@@ -513,11 +511,12 @@ class RingDutiesTest {
         Address address = new Address(new HostPort("moved", 9101), null);
         rehearsal.cutOff.add(N3);
         rehearsal.lives.forEach((node, life) -> {
-            var proposals = new StartupProposals(node, life.agreement, life);
+            var proposals = new StartupProposals(node, life.agreement, life.environment);
             proposals.zone("zone-" + node);
             proposals.clusterId(ClusterId.of(List.of(node), 1), () -> rehearsal.cutOff.isEmpty());
         });
-        new StartupProposals(N3, rehearsal.life(N3).agreement, rehearsal.life(N3)).address(address);
+        new StartupProposals(N3, rehearsal.life(N3).agreement, rehearsal.life(N3).environment)
+                .address(address);
         rehearsal.run(60 * SECOND);
         assertThat(rehearsal.life(N1).agreement.state().id()).isNull();
 

@@ -8,9 +8,7 @@ import coterie.replication.agreed.AgreedState;
 import coterie.replication.agreed.Command;
 import coterie.replication.message.Consensus;
 import coterie.replication.message.Message;
-import coterie.replication.message.MessageCodec;
 import coterie.replication.paxos.PaxosLog;
-import coterie.replication.shard.Environment;
 import coterie.ring.Arrival;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
@@ -19,18 +17,18 @@ import coterie.ring.NodeId;
 import coterie.ring.Ring;
 import coterie.ring.RingChange;
 import coterie.ring.Undertaking;
-import coterie.storage.codec.Output;
+import coterie.simulator.FakeEnvironment;
+import coterie.simulator.Frames;
+import coterie.simulator.Network;
+import coterie.simulator.VirtualTime;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.PriorityQueue;
 import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -49,70 +47,36 @@ class ThousandMembersTest {
     private static final NodeId JOINER = new NodeId("joiner");
 
     private final SplittableRandom random = new SplittableRandom(1);
-    private final PriorityQueue<Task> tasks =
-            new PriorityQueue<>(Comparator.comparingLong(Task::at).thenComparingLong(Task::order));
+    private final VirtualTime time = new VirtualTime();
+    private final Network network = new Network(time, HOP_NANOS);
     private final SortedMap<NodeId, Place> places = new TreeMap<>();
-    private long now;
-    private long order;
     private long messages;
     private long bytes;
     private int arrived;
 
-    private record Task(long at, long order, Runnable run) {}
-
     /** A member that does nothing but agree. */
-    private final class Place implements Environment, AgreementListener {
+    private final class Place implements AgreementListener {
         private final NodeId self;
         private final Agreement agreement;
 
         Place(NodeId self, AgreedState founding) {
             this.self = self;
             LogState begun = PaxosLog.begin(Founding.snapshot(founding, VOTERS), random);
-            this.agreement = new Agreement(self, begun, this::save, this, this);
+            FakeEnvironment environment = new FakeEnvironment(time, random, this::send);
+            this.agreement = new Agreement(self, begun, this::save, environment, this);
         }
 
         private void save(byte[] state, Runnable durable) {
-            later(SYNC_NANOS, durable);
+            time.later(SYNC_NANOS, durable);
         }
 
-        @Override
-        public long nanos() {
-            return now;
-        }
-
-        @Override
-        public long wallMillis() {
-            return 0;
-        }
-
-        @Override
-        public RandomGenerator random() {
-            return random;
-        }
-
-        @Override
-        public void send(NodeId to, Message message) {
-            Output out = new Output();
-            MessageCodec.encode(message, out);
+        private void send(NodeId to, Message message) {
             messages++;
-            bytes += out.toBytes().length;
+            bytes += Frames.encode(message).length;
             Place target = places.get(to);
             if (target != null && message instanceof Consensus consensus) {
-                later(HOP_NANOS, () -> target.agreement.received(self, consensus.message()));
+                network.send(self, to, () -> target.agreement.received(self, consensus.message()));
             }
-        }
-
-        @Override
-        public Timer after(long delayNanos, Runnable task) {
-            boolean[] cancelled = new boolean[1];
-            later(
-                    delayNanos,
-                    () -> {
-                        if (!cancelled[0]) {
-                            task.run();
-                        }
-                    });
-            return () -> cancelled[0] = true;
         }
 
         @Override
@@ -131,17 +95,9 @@ class ThousandMembersTest {
         }
     }
 
-    private void later(long delayNanos, Runnable task) {
-        tasks.add(new Task(now + delayNanos, order++, task));
-    }
-
     private void runFor(long nanos) {
-        long until = now + nanos;
-        while (!tasks.isEmpty() && tasks.element().at() <= until && arrived < MEMBERS) {
-            Task task = tasks.remove();
-            now = task.at();
-            task.run().run();
-        }
+        long until = time.nanos() + nanos;
+        while (arrived < MEMBERS && time.step(until)) {}
     }
 
     private static Ring ring() {
@@ -181,7 +137,7 @@ class ThousandMembersTest {
         runFor(5_000 * MILLIS);
         messages = 0;
         bytes = 0;
-        long proposedAt = now;
+        long proposedAt = time.nanos();
         long[] decidedAt = new long[1];
         Place first = places.firstEntry().getValue();
         first.agreement.propose(
@@ -189,7 +145,7 @@ class ThousandMembersTest {
                 5_000 * MILLIS,
                 decision -> {
                     assertThat(decision).isInstanceOf(Decision.Agreed.class);
-                    decidedAt[0] = now;
+                    decidedAt[0] = time.nanos();
                 });
         runFor(10_000 * MILLIS);
 
@@ -209,12 +165,12 @@ class ThousandMembersTest {
                         "agreed on after",
                         (decidedAt[0] - proposedAt) / MILLIS + " ms",
                         "known to all after",
-                        (now - proposedAt) / MILLIS + " ms",
+                        (time.nanos() - proposedAt) / MILLIS + " ms",
                         "messages",
                         String.format(Locale.ROOT, "%,d of %,d bytes together", messages, bytes)));
         assertThat(size).isLessThan(256 << 10);
         assertThat(messages).isLessThan(20L * MEMBERS);
-        assertThat(now - proposedAt).isLessThan(1_000 * MILLIS);
+        assertThat(time.nanos() - proposedAt).isLessThan(1_000 * MILLIS);
         Membership all = known.membership();
         assertThat(all.advanced().advanced().ring().members()).hasSize(MEMBERS + 1);
     }

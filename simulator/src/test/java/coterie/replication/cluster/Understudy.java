@@ -2,9 +2,7 @@ package coterie.replication.cluster;
 
 import coterie.consensus.LogState;
 import coterie.replication.agreed.AgreedState;
-import coterie.replication.message.Message;
 import coterie.replication.message.TransferStatus;
-import coterie.replication.shard.Environment;
 import coterie.replication.shard.RingSettings;
 import coterie.ring.Epoch;
 import coterie.ring.MemberState;
@@ -12,26 +10,26 @@ import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import coterie.ring.Topology;
 import coterie.ring.Undertaking;
+import coterie.simulator.Clock;
+import coterie.simulator.FakeEnvironment;
 import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** One life of a node in a {@link Rehearsal}; its shards are but timers. */
-final class Understudy implements Environment, AgreementListener, RingPort {
+final class Understudy implements AgreementListener, RingPort {
 
     final NodeId self;
     final Agreement agreement;
     final RingDuties duties;
     final DiskRegistration registration;
-    long pausedUntil;
+    final FakeEnvironment environment;
 
     /** How often the duties have asked whether a member can be reached; they do at each tick. */
     int looks;
 
     private final Rehearsal rehearsal;
     private final RandomGenerator chance;
-    private final double clockRate;
-    private final long clockOrigin;
     private @Nullable AgreedState adopted;
     private @Nullable Epoch fetching;
     private @Nullable Epoch fetched;
@@ -41,21 +39,24 @@ final class Understudy implements Environment, AgreementListener, RingPort {
         this.rehearsal = rehearsal;
         this.self = self;
         this.chance = rehearsal.random().split();
-        this.clockRate = chance.nextDouble(0.99, 1.01);
-        this.clockOrigin = chance.nextLong();
-        this.agreement = new Agreement(self, found, this::save, this, this);
+        this.environment =
+                new FakeEnvironment(
+                        rehearsal.time, chance, (to, message) -> rehearsal.send(self, to, message));
+        environment.setClock(chance.nextLong(), new Clock(chance.nextInt(-10_000, 10_000)));
+        this.agreement = new Agreement(self, found, this::save, environment, this);
         this.duties =
                 new RingDuties(
                         self,
                         agreement,
                         this,
-                        this,
+                        environment,
                         new RingSettings(
                                 rehearsal.leaseNanos.getOrDefault(
                                         self, Rehearsal.SETTINGS.leaseNanos()),
                                 Rehearsal.SETTINGS.voters()));
         this.registration =
-                new DiskRegistration(self, agreement, this, 3, () -> rehearsal.allUnderstand);
+                new DiskRegistration(
+                        self, agreement, environment, 3, () -> rehearsal.allUnderstand);
         this.adopted = agreement.state();
     }
 
@@ -77,7 +78,7 @@ final class Understudy implements Environment, AgreementListener, RingPort {
                 rehearsal.leasesFollowOwnSetting
                         ? rehearsal.leaseNanos.getOrDefault(self, usual) - usual
                         : 0;
-        return adopted != null && duties.mayServeStrict(nanos() - extra);
+        return adopted != null && duties.mayServeStrict(environment.nanos() - extra);
     }
 
     private Membership membership() {
@@ -96,7 +97,7 @@ final class Understudy implements Environment, AgreementListener, RingPort {
     }
 
     private void save(byte[] state, Runnable durable) {
-        later(
+        environment.later(
                 chance.nextLong(10 * Rehearsal.MILLIS),
                 () -> {
                     rehearsal.store(self, state);
@@ -104,24 +105,9 @@ final class Understudy implements Environment, AgreementListener, RingPort {
                 });
     }
 
-    private void later(long delay, Runnable task) {
-        rehearsal.later(
-                delay,
-                () -> {
-                    if (rehearsal.lives.get(self) != this) {
-                        return;
-                    }
-                    if (rehearsal.now() < pausedUntil) {
-                        later(pausedUntil - rehearsal.now(), task);
-                    } else {
-                        task.run();
-                    }
-                });
-    }
-
     @Override
     public void agreed(AgreedState state) {
-        later(chance.nextLong(100 * Rehearsal.MILLIS), () -> adopt(state));
+        environment.later(chance.nextLong(100 * Rehearsal.MILLIS), () -> adopt(state));
     }
 
     private void adopt(AgreedState state) {
@@ -137,7 +123,7 @@ final class Understudy implements Environment, AgreementListener, RingPort {
 
     /** Hands over, or drops, whatever it is. */
     private void clear(Epoch epoch) {
-        later(
+        environment.later(
                 chance.nextLong(3 * Rehearsal.SECOND),
                 () -> {
                     if (rehearsal.nobodyHandsOver) {
@@ -187,7 +173,7 @@ final class Understudy implements Environment, AgreementListener, RingPort {
     }
 
     private void fetch(Epoch begun) {
-        later(
+        environment.later(
                 chance.nextLong(3 * Rehearsal.SECOND),
                 () -> {
                     if (rehearsal.nobodyFetches) {
@@ -204,39 +190,6 @@ final class Understudy implements Environment, AgreementListener, RingPort {
         looks++;
         return rehearsal.isReachable(self, member)
                 && (!rehearsal.nonVotersSeemUnreachable || agreement.voters().contains(member));
-    }
-
-    @Override
-    public long nanos() {
-        return clockOrigin + (long) (rehearsal.now() * clockRate);
-    }
-
-    @Override
-    public long wallMillis() {
-        return 0;
-    }
-
-    @Override
-    public RandomGenerator random() {
-        return chance;
-    }
-
-    @Override
-    public void send(NodeId to, Message message) {
-        rehearsal.send(self, to, message);
-    }
-
-    @Override
-    public Timer after(long delayNanos, Runnable task) {
-        boolean[] isCancelled = {false};
-        later(
-                (long) (delayNanos / clockRate),
-                () -> {
-                    if (!isCancelled[0]) {
-                        task.run();
-                    }
-                });
-        return () -> isCancelled[0] = true;
     }
 
     @Override

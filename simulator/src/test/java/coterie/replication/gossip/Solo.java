@@ -5,8 +5,8 @@ import coterie.replication.message.Rumour;
 import coterie.replication.shard.Event;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
+import coterie.simulator.VirtualTime;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
@@ -22,13 +22,10 @@ final class Solo implements GossipPort, GossipListener {
     final List<Sent> sent = new ArrayList<>();
     final List<Event> events = new ArrayList<>();
     final List<String> heard = new ArrayList<>();
-    private final List<Timer> timers = new ArrayList<>();
+    private final VirtualTime time = new VirtualTime();
     private final RandomGenerator random = new SplittableRandom(7);
-    private long now = Long.MAX_VALUE - SECOND;
 
     record Sent(NodeId to, Gossip message) {}
-
-    private record Timer(long at, Runnable task) {}
 
     /** So many nodes: n1, n2 and so on. */
     static List<NodeId> nodes(int count) {
@@ -67,21 +64,7 @@ final class Solo implements GossipPort, GossipListener {
 
     /** Lets time pass. The clock runs over its end on the way: only differences count. */
     void pass(long nanos) {
-        long until = now + nanos;
-        while (true) {
-            Timer next =
-                    timers.stream()
-                            .filter(timer -> until - timer.at() >= 0)
-                            .min(Comparator.comparingLong(timer -> timer.at() - until))
-                            .orElse(null);
-            if (next == null) {
-                break;
-            }
-            timers.remove(next);
-            now = next.at();
-            next.task().run();
-        }
-        now = until;
+        time.advance(nanos);
     }
 
     /** The last message of a kind that was sent to a peer. */
@@ -99,12 +82,12 @@ final class Solo implements GossipPort, GossipListener {
 
     @Override
     public long nanos() {
-        return now;
+        return Long.MAX_VALUE - SECOND + time.nanos();
     }
 
     @Override
     public void after(long delayNanos, Runnable task) {
-        timers.add(new Timer(now + delayNanos, task));
+        time.later(delayNanos, task);
     }
 
     @Override
@@ -144,7 +127,7 @@ final class Solo implements GossipPort, GossipListener {
 
     @Override
     public void heardOldestHint(NodeId member, long askedAtNanos, long ageMillis) {
-        heard.add(member + " hint " + ageMillis + " asked " + (now - askedAtNanos) + " ns ago");
+        heard.add(member + " hint " + ageMillis + " asked " + (nanos() - askedAtNanos) + " ns ago");
     }
 
     @Override

@@ -1,18 +1,17 @@
 package coterie.replication.gossip;
 
 import coterie.replication.message.Gossip;
-import coterie.replication.message.MessageCodec;
 import coterie.replication.message.Rumour;
 import coterie.replication.shard.Event;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
-import coterie.storage.codec.Output;
+import coterie.simulator.Frames;
+import coterie.simulator.Network;
+import coterie.simulator.VirtualTime;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -28,30 +27,22 @@ final class Swarm {
     static final long SECOND = 1_000_000_000L;
     private static final long MILLIS = 1_000_000L;
 
-    /** What a frame adds to a message. */
-    private static final int FRAME_BYTES = 4;
-
     final List<One> nodes = new ArrayList<>();
     final Map<Event, Integer> marks = new EnumMap<>(Event.class);
     private final Map<NodeId, One> byName = new TreeMap<>();
-    private final PriorityQueue<Entry> entries =
-            new PriorityQueue<>(
-                    Comparator.comparingLong(Entry::at).thenComparingLong(Entry::sequence));
+    private final VirtualTime time = new VirtualTime();
+    private final Network network;
     private final SplittableRandom random;
-    private final double loss;
-    private final Output out = new Output();
     private final Set<NodeId> everLost = new TreeSet<>();
-    private long planned;
-    private long now;
     long messages;
     long bytes;
     long longestMessage;
 
-    private record Entry(long at, long sequence, Runnable task) {}
-
     Swarm(int size, double loss, GossipSettings settings, long seed) {
         this.random = new SplittableRandom(seed);
-        this.loss = loss;
+        this.network = new Network(time, random);
+        network.setDelay(MILLIS / 2, 5 * MILLIS);
+        network.setFaults(loss, 0);
         List<NodeId> names = new ArrayList<>();
         for (int i = 0; i < size; i++) {
             names.add(new NodeId("node-" + (1_000 + i)));
@@ -109,12 +100,12 @@ final class Swarm {
 
         @Override
         public long nanos() {
-            return now;
+            return time.nanos();
         }
 
         @Override
         public void after(long delayNanos, Runnable task) {
-            plan(
+            time.later(
                     delayNanos,
                     () -> {
                         if (up) {
@@ -130,16 +121,14 @@ final class Swarm {
 
         @Override
         public void send(NodeId to, Gossip message) {
-            out.clear();
-            MessageCodec.encode(message, out);
+            int size = Frames.encode(message).length;
             messages++;
             sentTo.merge(to, 1L, Long::sum);
-            bytes += out.size() + FRAME_BYTES;
-            longestMessage = Math.max(longestMessage, out.size());
+            bytes += size + Frames.HEADER_BYTES;
+            longestMessage = Math.max(longestMessage, size);
             One there = of(to);
-            if (!silent && random.nextDouble() >= loss) {
-                long delay = random.nextLong(MILLIS / 2, 5 * MILLIS);
-                plan(delay, () -> there.arrive(name, message));
+            if (!silent) {
+                network.send(name, to, () -> there.arrive(name, message));
             }
         }
 
@@ -151,7 +140,7 @@ final class Swarm {
                 gossiper.received(from, message);
             } else {
                 long wait = own.nextLong(starvedNanos / 4, starvedNanos);
-                plan(wait, () -> gossiper.received(from, message));
+                time.later(wait, () -> gossiper.received(from, message));
             }
         }
 
@@ -183,7 +172,7 @@ final class Swarm {
             if (reachable) {
                 lostAt.remove(member);
             } else {
-                lostAt.put(member, now);
+                lostAt.put(member, now());
                 One there = of(member);
                 if (there.up && !there.silent && up && !silent) {
                     falseDeaths++;
@@ -211,29 +200,17 @@ final class Swarm {
         return one;
     }
 
-    private void plan(long delayNanos, Runnable task) {
-        entries.add(new Entry(now + delayNanos, planned++, task));
-    }
-
     void start() {
         nodes.forEach(one -> one.gossiper().start());
     }
 
     long now() {
-        return now;
+        return time.nanos();
     }
 
     /** Lets time pass. */
     void pass(long nanos) {
-        long until = now + nanos;
-        Entry next = entries.peek();
-        while (next != null && next.at() <= until) {
-            entries.remove();
-            now = next.at();
-            next.task().run();
-            next = entries.peek();
-        }
-        now = until;
+        time.advance(nanos);
     }
 
     /** Whether anybody ever counted the node as dead while it was there. */

@@ -52,8 +52,9 @@ final class Contention {
     }
 
     void run() {
-        contenders.forEach(contender -> world.after(random.nextLong(3 * SECOND), contender::take));
-        world.pass(END);
+        contenders.forEach(
+                contender -> world.time.later(random.nextLong(3 * SECOND), contender::take));
+        world.time.advance(END);
         for (int i = 1; i < world.states.size(); i++) {
             LockState before = world.states.get(i - 1);
             LockState after = world.states.get(i);
@@ -106,7 +107,7 @@ final class Contention {
 
         private void ask(LockRequest request, Consumer<LockOutcome> answered) {
             Locks node = nodes.get(random.nextInt(nodes.size()));
-            world.after(
+            world.time.later(
                     delay(),
                     () ->
                             node.request(
@@ -114,7 +115,8 @@ final class Contention {
                                     5 * SECOND,
                                     () -> true,
                                     outcome ->
-                                            world.after(delay(), () -> answered.accept(outcome))));
+                                            world.time.later(
+                                                    delay(), () -> answered.accept(outcome))));
         }
 
         void take() {
@@ -131,7 +133,7 @@ final class Contention {
 
         private void heard(LockOutcome outcome, long sentNanos) {
             if (!(outcome instanceof LockOutcome.Held held)) {
-                world.after(random.nextLong(5 * SECOND), this::take);
+                world.time.later(random.nextLong(5 * SECOND), this::take);
                 return;
             }
             token = held.token();
@@ -144,10 +146,10 @@ final class Contention {
             }
             long pause = random.nextLong(held.ttl().toNanos() * 2 / 3);
             switch (random.nextInt(8)) {
-                case 0 -> world.after(pause + 9 * SECOND, this::renew);
-                case 1 -> world.after(pause + 20 * SECOND, this::take);
-                case 2, 3 -> world.after(pause, this::release);
-                default -> world.after(believes() ? pause : 0, this::renew);
+                case 0 -> world.time.later(pause + 9 * SECOND, this::renew);
+                case 1 -> world.time.later(pause + 20 * SECOND, this::take);
+                case 2, 3 -> world.time.later(pause, this::release);
+                default -> world.time.later(believes() ? pause : 0, this::renew);
             }
         }
 
@@ -157,7 +159,7 @@ final class Contention {
                     world.fault == LockFault.RELEASE_ANY ? world.states.getLast().token() : token;
             ask(
                     new LockRequest.Release(NAME, named),
-                    _ -> world.after(random.nextLong(5 * SECOND), this::take));
+                    _ -> world.time.later(random.nextLong(5 * SECOND), this::take));
         }
     }
 }

@@ -6,15 +6,14 @@ import coterie.replication.api.StrongRequest;
 import coterie.replication.register.Condition;
 import coterie.replication.register.Version;
 import coterie.ring.Key;
+import coterie.simulator.VirtualTime;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.version.Content;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.PriorityQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -39,16 +38,11 @@ final class LockWorld {
     static final Failure UNKNOWN =
             new Failure.QuorumNotMet(2, 1, List.of(), Failure.Outcome.UNKNOWN);
 
-    private record Event(long atNanos, long number, Runnable task) {}
-
-    private final PriorityQueue<Event> events =
-            new PriorityQueue<>(
-                    Comparator.comparingLong(Event::atNanos).thenComparingLong(Event::number));
+    final VirtualTime time = new VirtualTime();
     private final Map<Key, StrongOutcome.Found> values = new HashMap<>();
     private final RandomGenerator random;
     private final LongSupplier delayNanos;
     private final Supplier<Fate> fates;
-    private long nowNanos;
     private long numbers;
 
     @Nullable LockFault fault;
@@ -63,25 +57,6 @@ final class LockWorld {
         this.random = random;
         this.delayNanos = delayNanos;
         this.fates = fates;
-    }
-
-    long nowNanos() {
-        return nowNanos;
-    }
-
-    void after(long nanos, Runnable task) {
-        events.add(new Event(nowNanos + nanos, numbers++, task));
-    }
-
-    /** Lets so much time pass. */
-    void pass(long nanos) {
-        long end = nowNanos + nanos;
-        while (!events.isEmpty() && events.peek().atNanos() <= end) {
-            Event event = events.remove();
-            nowNanos = event.atNanos();
-            event.task().run();
-        }
-        nowNanos = end;
     }
 
     /**
@@ -103,7 +78,7 @@ final class LockWorld {
 
             @Override
             public void after(long nanos, Runnable task) {
-                LockWorld.this.after((long) (nanos / rate), task);
+                time.later((long) (nanos / rate), task);
             }
 
             @Override
@@ -114,27 +89,27 @@ final class LockWorld {
     }
 
     long clock(double rate) {
-        return (long) (nowNanos * rate);
+        return (long) (time.nanos() * rate);
     }
 
     private void ask(StrongRequest request, Consumer<StrongOutcome> listener) {
-        asked.add(nowNanos);
+        asked.add(time.nanos());
         Fate fate = fates.get();
         Runnable givenUp = () -> listener.accept(UNKNOWN);
         switch (fate) {
             case ANSWERED ->
-                    after(
+                    time.later(
                             delayNanos.getAsLong(),
                             () -> {
                                 StrongOutcome outcome = apply(request);
-                                after(delayNanos.getAsLong(), () -> listener.accept(outcome));
+                                time.later(delayNanos.getAsLong(), () -> listener.accept(outcome));
                             });
             case ANSWER_LOST, LATE -> {
                 long late = fate == Fate.LATE ? TimeUnit.SECONDS.toNanos(random.nextInt(9)) : 0;
-                after(late + delayNanos.getAsLong(), () -> apply(request));
-                after(request.timeoutNanos(), givenUp);
+                time.later(late + delayNanos.getAsLong(), () -> apply(request));
+                time.later(request.timeoutNanos(), givenUp);
             }
-            case REQUEST_LOST -> after(request.timeoutNanos(), givenUp);
+            case REQUEST_LOST -> time.later(request.timeoutNanos(), givenUp);
         }
     }
 

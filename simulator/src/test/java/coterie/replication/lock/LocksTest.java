@@ -42,7 +42,7 @@ class LocksTest {
     private LockOutcome outcome(LockRequest request) {
         List<LockOutcome> outcomes = ask(request);
         for (int turns = 0; outcomes.isEmpty() && turns < 10_000; turns++) {
-            world.pass(DELAY);
+            world.time.advance(DELAY);
         }
         assertThat(outcomes).hasSize(1);
         return outcomes.getFirst();
@@ -65,7 +65,7 @@ class LocksTest {
     }
 
     private void seconds(double seconds) {
-        world.pass((long) (seconds * 1e9));
+        world.time.advance((long) (seconds * 1e9));
     }
 
     @Test
@@ -183,7 +183,7 @@ class LocksTest {
             fates.add(Fate.REQUEST_LOST);
         }
         assertThat(outcome(take("a", 0))).isEqualTo(new LockOutcome.Failed(LockWorld.UNKNOWN));
-        assertThat(world.nowNanos()).isBetween(TIMEOUT / 2, TIMEOUT + 10 * DELAY);
+        assertThat(world.time.nanos()).isBetween(TIMEOUT / 2, TIMEOUT + 10 * DELAY);
     }
 
     @Test

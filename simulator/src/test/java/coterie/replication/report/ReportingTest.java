@@ -3,10 +3,10 @@ package coterie.replication.report;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.Troupe;
-import coterie.replication.VirtualTime;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.Reports;
 import coterie.replication.api.Reports.Report;
+import coterie.simulator.VirtualTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;

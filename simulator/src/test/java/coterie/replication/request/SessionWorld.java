@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.Troupe;
-import coterie.replication.VirtualTime;
 import coterie.replication.agreed.Command;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.BucketProperties.Conflict;
@@ -21,6 +20,7 @@ import coterie.replication.message.Request;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
+import coterie.simulator.VirtualTime;
 import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.Shard;
 import coterie.replication.Stage;
-import coterie.replication.VirtualTime;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.api.Count;
 import coterie.replication.api.Failure;
@@ -25,6 +24,7 @@ import coterie.ring.PreferenceList;
 import coterie.ring.RingChange;
 import coterie.ring.Target;
 import coterie.ring.Verdict;
+import coterie.simulator.VirtualTime;
 import coterie.storage.CoordinatedWrite;
 import coterie.storage.OwedChange;
 import coterie.storage.SharedRecord;

@@ -6,15 +6,15 @@ import coterie.replication.message.Message;
 import coterie.replication.message.Position;
 import coterie.replication.message.Remember;
 import coterie.replication.message.Remembered;
-import coterie.replication.shard.Environment;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
+import coterie.simulator.FakeEnvironment;
+import coterie.simulator.VirtualTime;
 import coterie.storage.codec.MalformedException;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
 /** What a node says to the one other member, n2, before and after its disk has taken it. */
@@ -28,31 +28,7 @@ class RollbackGuardTest {
     private final List<Runnable> unforgotten = new ArrayList<>();
     private byte[] disk = {};
 
-    private final class World implements Environment, RollbackPort {
-        @Override
-        public long nanos() {
-            return 0;
-        }
-
-        @Override
-        public long wallMillis() {
-            return 0;
-        }
-
-        @Override
-        public RandomGenerator random() {
-            return new SplittableRandom(1);
-        }
-
-        @Override
-        public void send(NodeId to, Message message) {
-            said.add(message);
-        }
-
-        @Override
-        public Timer after(long delayNanos, Runnable task) {
-            return () -> {};
-        }
+    private final class World implements RollbackPort {
 
         @Override
         public List<NodeId> others() {
@@ -84,7 +60,11 @@ class RollbackGuardTest {
     }
 
     private RollbackGuard started(Lives found) {
-        World world = new World();
+        FakeEnvironment environment =
+                new FakeEnvironment(
+                        new VirtualTime(),
+                        new SplittableRandom(1),
+                        (_, message) -> said.add(message));
         Memory memory =
                 new Memory(
                         SELF,
@@ -95,7 +75,8 @@ class RollbackGuardTest {
                                     disk = state;
                                     durable.run();
                                 }));
-        RollbackGuard guard = new RollbackGuard(memory, world, world, () -> Epoch.FIRST);
+        RollbackGuard guard =
+                new RollbackGuard(memory, environment, new World(), () -> Epoch.FIRST);
         guard.start();
         said.clear();
         return guard;
@@ -109,7 +90,8 @@ class RollbackGuardTest {
     }
 
     private static Remember life(long name, long marks) {
-        return new Remember(Epoch.FIRST, name, marks, 0, name == SELF ? 1 : 0);
+        return new Remember(
+                Epoch.FIRST, name, marks, 0, name == SELF ? VirtualTime.WALL_MILLIS : 0);
     }
 
     private static Remember question() {

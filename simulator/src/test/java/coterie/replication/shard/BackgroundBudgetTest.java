@@ -2,9 +2,8 @@ package coterie.replication.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.message.Message;
-import coterie.ring.NodeId;
-import java.util.random.RandomGenerator;
+import coterie.simulator.FakeEnvironment;
+import coterie.simulator.VirtualTime;
 import org.junit.jupiter.api.Test;
 
 class BackgroundBudgetTest {
@@ -13,7 +12,8 @@ class BackgroundBudgetTest {
     private static final long MILLIS = 1_000_000L;
     private static final int REQUESTS = 400;
 
-    private final Clock clock = new Clock();
+    private final VirtualTime time = new VirtualTime();
+    private final Environment clock = new FakeEnvironment(time);
 
     @Test
     void aFixedRateIsKept() {
@@ -22,7 +22,7 @@ class BackgroundBudgetTest {
         for (int i = 0; i < 100; i++) {
             long wait = budget.spend(100);
             waited += wait;
-            clock.nanos += wait;
+            time.advance(wait);
         }
         assertThat(waited).isBetween(10 * SECOND - MILLIS, 10 * SECOND + MILLIS);
     }
@@ -34,17 +34,17 @@ class BackgroundBudgetTest {
         for (int i = 0; i < 10_000; i++) {
             long wait = budget.spendOnWrite(1);
             waits += wait > 0 ? 1 : 0;
-            clock.nanos += wait;
+            time.advance(wait);
         }
         assertThat(waits).isBetween(99, 101);
-        assertThat(clock.nanos)
+        assertThat(clock.nanos())
                 .isBetween(10 * SECOND, 10 * SECOND + BackgroundBudget.LEAST_WAIT_NANOS);
     }
 
     @Test
     void whatIsNotSpentIsSavedForASecondAtMost() {
         BackgroundBudget budget = new BackgroundBudget(clock, 1_000, 1);
-        clock.nanos += 60 * SECOND;
+        time.advance(60 * SECOND);
         assertThat(budget.spend(1_000)).isZero();
         assertThat(budget.spend(500)).isEqualTo(SECOND / 2);
     }
@@ -53,7 +53,7 @@ class BackgroundBudgetTest {
     void noPieceOfWorkIsTooLarge() {
         BackgroundBudget budget = new BackgroundBudget(clock, 1_000, 1);
         assertThat(budget.spend(10_000)).isEqualTo(10 * SECOND);
-        clock.nanos += 10 * SECOND;
+        time.advance(10 * SECOND);
         assertThat(budget.spend(0)).isZero();
     }
 
@@ -96,7 +96,7 @@ class BackgroundBudgetTest {
         second(budget, 2 * MILLIS);
         long calm = budget.bytesPerSecond();
         budget.requestTook(900 * MILLIS);
-        clock.nanos += SECOND;
+        time.advance(SECOND);
         budget.spend(0);
         assertThat(budget.bytesPerSecond()).isGreaterThan(calm);
     }
@@ -146,36 +146,7 @@ class BackgroundBudgetTest {
         for (int i = 0; i < requests; i++) {
             budget.requestTook(i % 200 == 0 ? 2 * nanos : nanos);
         }
-        clock.nanos += SECOND;
+        time.advance(SECOND);
         budget.spend(0);
-    }
-
-    private static final class Clock implements Environment {
-        private long nanos;
-
-        @Override
-        public long nanos() {
-            return nanos;
-        }
-
-        @Override
-        public long wallMillis() {
-            throw new AssertionError("not asked for");
-        }
-
-        @Override
-        public RandomGenerator random() {
-            throw new AssertionError("not asked for");
-        }
-
-        @Override
-        public void send(NodeId to, Message message) {
-            throw new AssertionError("not asked for");
-        }
-
-        @Override
-        public Timer after(long delayNanos, Runnable task) {
-            throw new AssertionError("not asked for");
-        }
     }
 }

@@ -2,17 +2,18 @@ package coterie.replication.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.message.Message;
 import coterie.replication.message.Reply;
 import coterie.replication.message.Reply.Reason;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
+import coterie.simulator.Clock;
+import coterie.simulator.FakeEnvironment;
+import coterie.simulator.VirtualTime;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
-import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
 class ForwardedRequestsTest {
@@ -22,7 +23,8 @@ class ForwardedRequestsTest {
     private static final Reply FIRST = new Reply.Refused(1, new Epoch(3), Reason.OTHER_EPOCH);
     private static final Reply SECOND = new Reply.Refused(1, new Epoch(4), Reason.NOT_READY);
 
-    private final Clock clock = new Clock();
+    private final VirtualTime time = new VirtualTime();
+    private final FakeEnvironment clock = new FakeEnvironment(time);
     private final Map<Event, Integer> events = new EnumMap<>(Event.class);
     private final List<Long> carriedOut = new ArrayList<>();
     private final List<Reply> answers = new ArrayList<>();
@@ -54,12 +56,13 @@ class ForwardedRequestsTest {
 
     @Test
     void isRememberedForAMinuteAndNoLonger() {
+        clock.setClock(Long.MAX_VALUE - 5, Clock.RIGHT);
         forward(1, listener -> listener.accept(FIRST));
-        clock.nanos += ForwardedRequests.REMEMBERED_NANOS - 1;
+        time.advance(ForwardedRequests.REMEMBERED_NANOS - 1);
         forward(1, listener -> listener.accept(FIRST));
         assertThat(carriedOut).containsExactly(1L);
 
-        clock.nanos++;
+        time.advance(1);
         forward(1, listener -> listener.accept(FIRST));
         assertThat(carriedOut).containsExactly(1L, 1L);
     }
@@ -85,35 +88,5 @@ class ForwardedRequestsTest {
                     write.accept(listener);
                 },
                 answers::add);
-    }
-
-    /** A clock that stands still until it is moved. */
-    private static final class Clock implements Environment {
-        private long nanos = Long.MAX_VALUE - 5;
-
-        @Override
-        public long nanos() {
-            return nanos;
-        }
-
-        @Override
-        public long wallMillis() {
-            return 0;
-        }
-
-        @Override
-        public RandomGenerator random() {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public void send(NodeId to, Message message) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public Timer after(long delayNanos, Runnable task) {
-            throw new UnsupportedOperationException();
-        }
     }
 }

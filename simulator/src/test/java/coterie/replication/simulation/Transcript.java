@@ -11,6 +11,7 @@ import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.PreferenceList;
 import coterie.ring.Ring;
+import coterie.simulator.Network;
 import coterie.storage.Held;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Tombstone;

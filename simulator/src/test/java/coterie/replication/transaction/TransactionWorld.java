@@ -1,6 +1,5 @@
 package coterie.replication.transaction;
 
-import coterie.replication.VirtualTime;
 import coterie.replication.api.Failure;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
@@ -12,22 +11,20 @@ import coterie.replication.api.StrongRequest;
 import coterie.replication.api.StrongStatus;
 import coterie.replication.api.TransactionOutcome;
 import coterie.replication.api.TransactionRequest;
-import coterie.replication.message.Message;
 import coterie.replication.register.IdealRegisters;
 import coterie.replication.register.Outcome;
 import coterie.replication.register.State;
 import coterie.replication.register.Version;
-import coterie.replication.shard.Environment;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
-import coterie.ring.NodeId;
+import coterie.simulator.FakeEnvironment;
+import coterie.simulator.VirtualTime;
 import coterie.storage.version.Content;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
-import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -162,15 +159,20 @@ final class TransactionWorld {
     }
 
     /** One sending of a request, at a coordinator of its own. */
-    final class Sending implements StrongKeys, Environment {
+    final class Sending extends FakeEnvironment implements StrongKeys {
         private final FaultyLine line;
         private final Transactions transactions;
         private final boolean isMortal;
         private long asleepUntil;
         private long sleptNanos;
-        private boolean isDead;
 
         Sending(TransactionHistory.@Nullable Kind kind) {
+            super(
+                    time,
+                    random,
+                    (_, _) -> {
+                        throw new UnsupportedOperationException("transactions only ask registers");
+                    });
             this.line = new FaultyLine(fault, kind, this, registers);
             this.isMortal = kind != null;
             this.transactions =
@@ -197,7 +199,9 @@ final class TransactionWorld {
                         nextVersion(),
                         outcome -> after(delay(), () -> once.accept(outcome)));
             }
-            isDead |= isMortal && random.nextInt(150) == 0;
+            if (isMortal && random.nextInt(150) == 0) {
+                crash();
+            }
             if (isMortal && random.nextInt(100) == 0 && asleepUntil <= time.nanos()) {
                 long nanos = random.nextLong(20_000 * MILLI);
                 asleepUntil = time.nanos() + nanos;
@@ -244,7 +248,7 @@ final class TransactionWorld {
                         forgetIfDue(key);
                     };
             wanted.merge(key, 1, Integer::sum);
-            Timer timeUp = time.after(request.timeoutNanos() + 1, over);
+            Timer timeUp = new FakeEnvironment(time).after(request.timeoutNanos() + 1, over);
             long deadline = time.nanos() + request.timeoutNanos();
             transactions.transact(
                     request,
@@ -283,28 +287,10 @@ final class TransactionWorld {
             throw new UnsupportedOperationException("transactions need no wall clock");
         }
 
-        @Override
-        public RandomGenerator random() {
-            return random;
-        }
-
-        @Override
-        public void send(NodeId to, Message message) {
-            throw new UnsupportedOperationException("transactions only ask registers");
-        }
-
         /** As on a machine, a timer stands still during a sleep. */
         @Override
-        public Timer after(long delayNanos, Runnable task) {
-            boolean[] isCancelled = {false};
-            fire(
-                    Math.max(0, asleepUntil - time.nanos()) + delayNanos,
-                    () -> {
-                        if (!isCancelled[0] && !isDead) {
-                            task.run();
-                        }
-                    });
-            return () -> isCancelled[0] = true;
+        protected void schedule(long delayNanos, OneShot timer) {
+            fire(Math.max(0, asleepUntil - time.nanos()) + delayNanos, timer);
         }
 
         private void fire(long delayNanos, Runnable task) {
@@ -313,7 +299,7 @@ final class TransactionWorld {
                     delayNanos,
                     () -> {
                         if (sleptNanos == sleptBefore) {
-                            task.run();
+                            run(task);
                         } else {
                             fire(sleptNanos - sleptBefore, task);
                         }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.fail;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
+import coterie.simulator.VirtualTime;
 import coterie.storage.EngineHarness;
 import coterie.storage.StorageEngine;
 import coterie.storage.codec.KeyCodec;
@@ -15,7 +16,6 @@ import coterie.storage.table.Table;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.PriorityQueue;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -37,13 +37,11 @@ final class SimulatedHarness implements EngineHarness {
     private final SplittableRandom random;
     private final long overlayBytes;
     private final Deque<Runnable> posted = new ArrayDeque<>();
-    private final PriorityQueue<Timed> timed = new PriorityQueue<>();
+    private final VirtualTime time = new VirtualTime();
     private SimulatedShard shard;
     private long capacityBytes;
     private boolean onMailbox;
-    private long nanos;
     private long wallMillis;
-    private long scheduled;
 
     SimulatedHarness(Bounds bounds) {
         this(bounds, Durability.SYNC);
@@ -67,14 +65,6 @@ final class SimulatedHarness implements EngineHarness {
         shard = open();
     }
 
-    private record Timed(long atNanos, long order, Runnable task) implements Comparable<Timed> {
-        @Override
-        public int compareTo(Timed other) {
-            int byTime = Long.compare(atNanos, other.atNanos);
-            return byTime != 0 ? byTime : Long.compare(order, other.order);
-        }
-    }
-
     private SimulatedShard open() {
         long most = capacityBytes + RESERVE_BYTES + Room.HEADROOM_BYTES;
         StorageSettings settings =
@@ -91,9 +81,8 @@ final class SimulatedHarness implements EngineHarness {
                 settings,
                 new World(
                         posted::add,
-                        (delayNanos, task) ->
-                                timed.add(new Timed(nanos + delayNanos, scheduled++, task)),
-                        () -> nanos,
+                        time::later,
+                        time::nanos,
                         () -> wallMillis,
                         () -> SYNC_NANOS,
                         random));
@@ -109,27 +98,21 @@ final class SimulatedHarness implements EngineHarness {
     }
 
     long nanos() {
-        return nanos;
+        return time.nanos();
     }
 
     /** Runs the next task, the clock going on to it. Returns whether there was one. */
     boolean step() {
-        Runnable task = posted.poll();
-        if (task == null && !timed.isEmpty()) {
-            Timed next = timed.remove();
-            nanos = next.atNanos();
-            task = next.task();
-        }
-        if (task == null) {
-            return false;
-        }
         onMailbox = true;
         try {
-            task.run();
+            if (posted.isEmpty()) {
+                return time.step();
+            }
+            posted.remove().run();
+            return true;
         } finally {
             onMailbox = false;
         }
-        return true;
     }
 
     @Override
