@@ -262,6 +262,11 @@ public final class Troupe {
         time.pass(millis);
     }
 
+    /** Sets all wall clocks ahead at once, as a faulty time server does. */
+    public void jumpWallClocks(long millis) {
+        time.jumpWallClock(millis);
+    }
+
     /** The cluster agrees on something, and all that run adopt it. */
     public void agree(Command command) {
         Applied applied = agreed.apply(command);

@@ -16,6 +16,7 @@ public final class VirtualTime {
     private final PriorityQueue<Due> due = new PriorityQueue<>();
     private long nowNanos;
     private long order;
+    private long wallOriginMillis = WALL_MILLIS;
 
     private record Due(long atNanos, long order, Runnable task) implements Comparable<Due> {
 
@@ -32,7 +33,11 @@ public final class VirtualTime {
     }
 
     public long wallMillis() {
-        return WALL_MILLIS + nowNanos / MILLI;
+        return wallOriginMillis + nowNanos / MILLI;
+    }
+
+    public void jumpWallClock(long millis) {
+        wallOriginMillis += millis;
     }
 
     /** How many tasks were ever scheduled. */

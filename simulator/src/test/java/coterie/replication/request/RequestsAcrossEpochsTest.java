@@ -20,8 +20,12 @@ import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import coterie.ring.RingChange;
 import coterie.ring.Verdict;
+import coterie.storage.Drop;
+import coterie.storage.Expected;
+import coterie.storage.Held;
 import coterie.storage.OwedChange;
 import coterie.storage.SharedRecord;
+import coterie.storage.StorageEngine;
 import coterie.storage.version.Content;
 import coterie.storage.version.Siblings;
 import java.nio.charset.StandardCharsets;
@@ -128,6 +132,26 @@ class RequestsAcrossEpochsTest {
         acknowledges(JOINER);
 
         assertThat(written).hasSize(1).first().isInstanceOf(WriteOutcome.Written.class);
+    }
+
+    /** The coordinator's copy may be gone by then: a fallback removes a hint that it delivered. */
+    @Test
+    void aWriteIsStoredAtItsCoordinatorAgainWhenTheRingChanges() {
+        StorageEngine engine = stage.one().engine();
+        List<Held> held = new ArrayList<>();
+        put();
+        engine.read(key, held::add);
+        engine.update(
+                key, new Drop(Expected.of(key, ((Held.Found) held.getFirst()).record())), _ -> {});
+        stage.pass(20);
+        engine.read(key, held::add);
+
+        adopt(begun);
+
+        engine.read(key, held::add);
+        assertThat(held)
+                .extracting(one -> one instanceof Held.Found)
+                .containsExactly(true, false, true);
     }
 
     @Test

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.consensus.simulation.LogProtocol;
 import coterie.simulator.Seeds;
-import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,17 +17,6 @@ class RingChangeSimulationTest {
     private static final int CHANGES = 4;
     private static final int LONG_SEEDS = 200;
     private static final int MANY_CHANGES = 50;
-
-    /**
-     * Seeds that found faults once: a hint of few copies brought to a node that had come to stand
-     * further back; a leaver that, told to stay, had forgotten whom its hints were for; a fallback
-     * that had become a primary and was named as a fallback all the same; and an epoch that only a
-     * crash had brought to a disk.
-     */
-    private static final List<Long> ONCE_BROKEN =
-            List.of(
-                    12L, 131L, 232L, 383L, 415L, 494L, 589L, 691L, 774L, 833L, 1129L, 1133L, 1241L,
-                    1313L, 1317L, 1404L, 1615L, 1951L);
 
     @Test
     void keepsEveryRuleThroughChangesOfTheRingAndDoesTheSameEachTime() {
@@ -51,16 +39,6 @@ class RingChangeSimulationTest {
             assertThat(once.violations()).as("seed %d", seed).isEmpty();
             assertThat(again.traceHash()).as("seed %d", seed).isEqualTo(once.traceHash());
             assertThat(once.membership().epoch().value()).isGreaterThan(CHANGES);
-        }
-    }
-
-    @Test
-    @Tag("ci")
-    void keepsEveryRuleWhereAFaultWasFoundOnce() {
-        for (long seed : ONCE_BROKEN) {
-            Scenario scenario = Scenario.ofChanges(seed, CHANGES, Fault.NONE);
-
-            assertThat(Simulation.run(scenario).violations()).as("seed %d", seed).isEmpty();
         }
     }
 

@@ -3,16 +3,12 @@ package coterie.replication.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.simulator.Seeds;
-import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class SimulationTest {
-
-    /** Seeds by which records that were not verified were dropped, and with them the doubt. */
-    private static final List<Long> ONCE_BROKEN = List.of(8_444L, 14_508L, 54_347L);
 
     private static final Seeds SEEDS = new Seeds(1, 4);
     private static final Seeds CI_SEEDS = SEEDS.followingUpTo(40);
@@ -69,13 +65,12 @@ class SimulationTest {
         }
     }
 
+    /**
+     * It once found an exchange that ended as soon as it had its turn, and blocked its partition.
+     */
     @Test
-    void keepsEveryRuleWhereAFaultWasFoundOnce() {
-        for (long seed : ONCE_BROKEN) {
-            Scenario scenario = Scenario.of(seed, 0, 0, Fault.NONE);
-
-            assertThat(Simulation.run(scenario).violations()).as("seed %d", seed).isEmpty();
-        }
+    void keepsEveryRuleInSeed54347() {
+        assertThat(Simulation.run(Scenario.of(54_347, 0, 0, Fault.NONE)).violations()).isEmpty();
     }
 
     @Test

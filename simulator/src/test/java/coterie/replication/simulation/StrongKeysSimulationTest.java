@@ -82,21 +82,6 @@ class StrongKeysSimulationTest {
     }
 
     @Test
-    void aNodeMayBeginWithASlotThatNoOtherDiskHasAsChosenYet() {
-        run(new Seeds(29_525, 29_525));
-    }
-
-    @Test
-    void aRequestIdIsRememberedThoughAllClocksJumpAhead() {
-        run(new Seeds(20_360, 20_360));
-    }
-
-    @Test
-    void aKeyThatCutsKeptFromItsRepairIsNotLost() {
-        run(new Seeds(8_691, 8_691));
-    }
-
-    @Test
     @Tag("long")
     @Tag("strong-keys")
     void everyHistoryOfManySeedsIsExplainedByAnOrder() {

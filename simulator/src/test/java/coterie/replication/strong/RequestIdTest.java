@@ -102,6 +102,17 @@ class RequestIdTest {
     }
 
     @Test
+    void aRequestIdIsRememberedThoughAllClocksJumpAhead() {
+        StrongOutcome answer = ask(troupe, "n1", "k", write("v", "a"));
+        change(troupe, "n1", "k", null);
+
+        troupe.jumpWallClocks(2 * KeyCell.RECEIPT_MILLIS);
+        sweep(troupe, NODES);
+
+        assertThat(ask(troupe, "n2", "k", write("v", "a"))).isEqualTo(answer);
+    }
+
+    @Test
     void aWriteGoesToAnotherProposerWhereTheFirstStandsStillWithIt() {
         List<String> primaries = primaries(troupe, "k");
         boolean[] isPaused = {false};

@@ -241,6 +241,13 @@ class HandoverTest {
         four.pass(60_000);
 
         assertThat(four.engine("n4").hintCounts()).isEmpty();
+        assertThat(four.engine("n4").owed())
+                .as("it may yet be told to stay")
+                .containsKey(
+                        new Owed(
+                                four.next().partitioner().of(key),
+                                Troupe.id("n1"),
+                                Owed.Reason.MISSED_HINT));
         assertThat(Troupe.primaries(four.next(), key, COPIES))
                 .anyMatch(node -> !node.equals(Troupe.id("n1")) && four.holds(node, key));
     }
