@@ -27,7 +27,6 @@ import org.jspecify.annotations.Nullable;
 /** A computer: its disks last, the processes on it come and go, one at a time. */
 final class Machine {
 
-    private static final long FIRST_WALL_MILLIS = 1_795_000_000_000L;
     private static final long HOUR_MILLIS = 3_600_000;
 
     /** What may gather in the log: little in most runs, to see it go into the tables. */
@@ -380,7 +379,7 @@ final class Machine {
     }
 
     long wallMillis() {
-        return FIRST_WALL_MILLIS + cluster.schedule().now() / Scenario.MILLIS + clockSkewMillis;
+        return cluster.schedule().time().wallMillis() + clockSkewMillis;
     }
 
     @Nullable NodeProcess process() {

@@ -146,8 +146,7 @@ final class StrongPlot {
             if (isAtRest()) {
                 read(unread);
             }
-            long until = cluster.schedule().now() + TURN_NANOS;
-            while (cluster.schedule().step(until)) {}
+            cluster.schedule().time().advance(TURN_NANOS);
         }
         List<String> wrong = new ArrayList<>();
         cluster.findings().violations().forEach(one -> wrong.add(one.toString()));

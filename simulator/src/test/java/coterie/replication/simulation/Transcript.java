@@ -90,10 +90,7 @@ final class Transcript {
 
     /** Lets time pass. */
     void pass(long millis) {
-        long until = schedule.now() + millis * Scenario.MILLIS;
-        while (schedule.step(until)) {
-            // Whatever is due happens.
-        }
+        schedule.time().pass(millis);
     }
 
     /** Lets time pass until nothing is under way any more: connections, too, are back by then. */
