@@ -14,7 +14,9 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** On whole nodes in virtual time, where a message takes 1 ms and a sync 2 ms. */
+/**
+ * On whole nodes in virtual time, where a message, even to its sender, takes 1 ms and a sync 2 ms.
+ */
 class SamplerTest {
 
     private final Troupe troupe = new Troupe(3, 8);
@@ -58,7 +60,8 @@ class SamplerTest {
         assertThat(written).isEqualTo(1);
         assertThat(sampler.samples())
                 .containsExactly(
-                        new Sample(3, 2, List.of(2_000L, 4_000L), List.of(0L, 2_000L, 2_000L), 2));
+                        new Sample(
+                                3, 2, List.of(2_000L, 4_000L), List.of(2_000L, 2_000L, 2_000L), 2));
     }
 
     @Test

@@ -43,7 +43,9 @@ class ClusterExportTest {
                 "/",
                 exchange -> {
                     byte[] body =
-                            "{'cluster':'%s','members':[{'id':'n2','http':'%s'}]}"
+                            ("{'cluster':'%s','members':[{'id':'n2','http':'%s',"
+                                            + "'state':'up','reachable':true}],"
+                                            + "'ordinary':[],'strong':[],'configured':[]}")
                                     .formatted(id.apply(asked.getAndIncrement()), member)
                                     .replace('\'', '"')
                                     .getBytes(UTF_8);
