@@ -4,16 +4,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A replica that a node has to make when one ring takes the place of another, since it comes to
- * stand further to the front of a partition's preference list.
+ * A replica that a node must acquire in a ring change, because the node moves up in a partition's
+ * preference list.
  *
- * <p>A record of N copies is held by the first N of the list. So a node that comes from place 5 to
- * place 1, counted from 0, lacks the records of 2 to 5 copies, and has those of more.
+ * <p>A record with N copies is stored on the first N nodes of the list. A node that moves from
+ * position 5 to position 1, counted from 0, therefore lacks the records with 2 to 5 copies, and
+ * already has those with more.
  *
- * @param partition what it is a replica of
- * @param node who makes it
- * @param place in the list to be, from 0
- * @param formerPlace in the list before, or {@link #PLACES} where it was not among these
+ * @param partition the replica's partition
+ * @param node the node that acquires the replica
+ * @param place the node's position in the new list, from 0
+ * @param formerPlace its position in the old list, or {@link #PLACES} if it was not among that many
  */
 public record Arrival(PartitionId partition, NodeId node, int place, int formerPlace) {
 

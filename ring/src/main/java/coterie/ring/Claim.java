@@ -4,26 +4,28 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Who owns which partition: a pure function of the members, with their weights and zones, and of
- * who owned what before.
+ * The claim algorithm, which assigns partitions to members. It is a pure function of the members,
+ * their weights and zones, and the previous assignment.
  *
  * <ul>
  *   <li><b>Balance.</b> Every member owns its proportional share of the partitions, rounded down or
  *       up.
- *   <li><b>Spacing.</b> Any {@value #SPACING} consecutive partitions, the wrap included, have
- *       owners in distinct zones if any balanced ring has that; or else distinct owners, if any
- *       balanced ring has that. The walk of a preference list then takes neighbours, so that nodes
- *       hold replicas in proportion as they own partitions.
- *   <li><b>Movement.</b> Balance alone asks for a minimum of moves. Where no ring is spaced, a
- *       change moves at most {@link #slackToLessenCrowding} more than that. Where the spacing
- *       leaves room, see {@link #slackToSpace}, it moves at most that more. Where it leaves little
- *       (a zone that must stand in nearly every third place), it moves what it takes.
+ *   <li><b>Spacing.</b> Any {@value #SPACING} consecutive partitions, including across the
+ *       wrap-around, have owners in distinct zones if any balanced ring allows that. Otherwise they
+ *       have distinct owners, if any balanced ring allows that. A preference list then consists of
+ *       the owners of adjacent partitions, so nodes hold replicas in proportion to the partitions
+ *       that they own.
+ *   <li><b>Movement.</b> Balance alone requires a minimum number of moves. If no ring can be
+ *       spaced, a change exceeds that minimum by at most {@link #slackToLessenCrowding}. If the
+ *       spacing leaves room, it exceeds it by at most {@link #slackToSpace}. If it leaves little
+ *       room (a zone must own nearly every third partition), the change moves as many partitions as
+ *       necessary.
  * </ul>
  *
- * <p>A change first meets the quotas with the fewest moves, then removes what crowding that left,
- * partition by partition ({@link Respacing}). If some remains that need not, it deals all
- * partitions out anew ({@link Deal}), which is spaced for certain, in the way that keeps the most.
- * {@code docs/decisions.md} has the reasons and measurements.
+ * <p>A change first meets the quotas with the fewest moves. It then fixes spacing violations
+ * ("crowding") one partition at a time ({@link Respacing}). If avoidable violations remain, it
+ * reassigns all partitions ({@link Deal}), which guarantees the spacing, in the way that keeps the
+ * most owners. {@code docs/decisions.md} has the reasons and measurements.
  */
 final class Claim {
 

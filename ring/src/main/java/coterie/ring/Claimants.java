@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * The members that take part of the partitions, numbered from 0 in the order of their ids, so that
- * the claim works with plain numbers. Zones are numbered too, in the order of their names.
+ * The members that claim partitions, indexed from 0 in id order so that the claim algorithm can
+ * work with integers. Zones are indexed likewise, in name order.
  */
 final class Claimants {
 

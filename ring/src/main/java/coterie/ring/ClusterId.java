@@ -6,8 +6,8 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /**
- * The identity of a cluster, carried by every data folder and every handshake so that two clusters
- * never mix.
+ * The identity of a cluster. Every data directory and every handshake carries it, so that two
+ * clusters never mix.
  *
  * @param value 16 hexadecimal digits in lower case
  */

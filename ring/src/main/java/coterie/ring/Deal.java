@@ -6,17 +6,19 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Owners for a ring from nothing, spaced wherever that is possible.
+ * Assigns all partitions from scratch in round-robin order, and meets the spacing whenever that is
+ * possible.
  *
- * <p>The ring is cut into as many rows as one zone may own partitions, ⌊Q/T⌋, each of at least T
- * partitions. Zone after zone, and claimant after claimant within the zone, is dealt out over the
- * rows like cards over players, each card laid behind the ones that its row has. Two cards of one
- * zone lie in different rows as long as the zone has no more cards than there are rows, and where
- * they lie in neighbouring rows, they lie at the same place of the row or one further along: T or
- * more apart. One place nearer would take a zone that has a card for every row and does not begin
- * with the first row; therefore such zones are dealt first, when every one of them begins with the
- * first row. So a zone needs no more than not to exceed ⌊Q/T⌋ cards, without which no arrangement
- * is spaced. The same holds for claimants where a zone exceeds it.
+ * <p>With Q partitions and spacing T, the ring is cut into ⌊Q/T⌋ rows of at least T partitions
+ * each. The quotas are dealt over the rows like cards, zone by zone and claimant by claimant, and
+ * each card is appended to its row. If a zone has no more cards than there are rows, its cards land
+ * in different rows. In adjacent rows, they land in the same column or one further along, so they
+ * are at least T apart. They could be one closer only if a zone with a card for every row did not
+ * start in the first row. Such zones are therefore dealt first, which makes each of them start
+ * there.
+ *
+ * <p>The only requirement is thus that no zone has more than ⌊Q/T⌋ cards, and no assignment can be
+ * spaced without that. If a zone has more, the same argument applies to claimants.
  */
 final class Deal {
 

@@ -6,13 +6,13 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * A replica that a node has to drop once one ring has taken the place of another: the reverse of an
- * {@link Arrival}.
+ * A replica that a node must drop after a ring change: the reverse of an {@link Arrival}.
  *
- * @param partition of what it was a replica
- * @param node who drops it
- * @param place in the list that holds now, or {@link Arrival#PLACES} where it is not among these
- * @param formerPlace in the list before
+ * @param partition the replica's partition
+ * @param node the node that drops the replica
+ * @param place the node's position in the new preference list, or {@link Arrival#PLACES} if it is
+ *     not among that many
+ * @param formerPlace its position in the old list
  */
 public record Departure(PartitionId partition, NodeId node, int place, int formerPlace) {
 

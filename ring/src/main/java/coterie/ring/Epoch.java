@@ -1,8 +1,7 @@
 package coterie.ring;
 
 /**
- * The number of a ring: 1 for the founding one, one more with each change that the cluster agreed
- * on.
+ * The version number of the ring. It is 1 at bootstrap, and each committed change increments it.
  *
  * @param value at least 1
  */

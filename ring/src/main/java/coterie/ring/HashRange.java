@@ -3,7 +3,7 @@ package coterie.ring;
 import java.util.Locale;
 
 /**
- * A range of key hashes, both ends within it, as unsigned 64-bit numbers.
+ * An inclusive range of key hashes, compared as unsigned 64-bit numbers.
  *
  * @param first the smallest hash of the range
  * @param last the greatest hash of the range, not below {@code first}

@@ -6,8 +6,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a value is stored under: a bucket and a key within it. Immutable as long as nobody writes to
- * its bytes.
+ * The full key of a value: a bucket name and a key within that bucket. It is immutable, provided
+ * that callers do not modify its bytes.
  */
 public final class Key implements Comparable<Key> {
 

@@ -1,13 +1,13 @@
 package coterie.ring;
 
 /**
- * A node as the ring sees it.
+ * A member of the ring: a node with its zone and weight.
  *
- * @param id its name
- * @param zone what it shares its fate with (a rack, a site): 1 to 64 characters; replicas are
- *     spread over zones
- * @param weight its share of the partitions relative to the others, 0 to {@value #MAX_WEIGHT}; a
- *     member of weight 0 is a standby: it owns no partition and stands in no preference list
+ * @param id the node's id
+ * @param zone the failure domain, such as a rack or a site, of 1 to 64 characters; replicas are
+ *     spread across zones
+ * @param weight the member's relative share of the partitions, 0 to {@value #MAX_WEIGHT}; a member
+ *     with weight 0 is a standby, which owns no partition and is in no preference list
  */
 public record Member(NodeId id, String zone, int weight) implements Comparable<Member> {
 

@@ -1,6 +1,6 @@
 package coterie.ring;
 
-/** What a member is to the ring. */
+/** The lifecycle state of a member in the ring. */
 public enum MemberState {
     /** It gets its first partitions. */
     JOINING,

@@ -13,22 +13,22 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who belongs to the cluster, by which rings it goes, and what is under way: an immutable value,
- * and a pure function of the log on which the cluster agrees.
+ * The cluster's members, its ring and the ring change in progress. It is an immutable value, and a
+ * pure function of the metadata log.
  *
- * <p>A change of the ring passes through three epochs, so that every quorum of reads meets every
- * quorum of writes of its own epoch and of the neighbouring ones: after <i>begin</i> writes go to
- * both rings and reads to the old one; after <i>switch</i> reads go to the new one; after
- * <i>finish</i> there is but the new one. A change that was cancelled walks back the same way. One
- * that alters no preference list, and with which no living member goes, takes a single epoch. When
- * the next step may be taken is for others to judge; here stands what it is.
+ * <p>A ring change passes through three epochs, so that every read quorum intersects every write
+ * quorum of the same and the adjacent epochs. After <i>begin</i>, writes go to both rings and reads
+ * to the old ring. After <i>switch</i>, reads go to the new ring. After <i>finish</i>, only the new
+ * ring remains. A cancelled change reverses these steps. A change takes a single epoch if it alters
+ * no preference list and no live member leaves. This class defines the steps; its callers decide
+ * when to take them.
  *
- * @param epoch its number, one more with every change of it
- * @param ring the ring that is settled: the old one while a change is under way
- * @param undertaking the change under way, or null
- * @param former the ids of all who have gone; they are never given again
- * @param dropping the members that have partitions to drop since a change was finished, or
- *     cancelled, and the epoch of that; until they have, no tombstone is collected
+ * @param epoch the version number, which every change increments
+ * @param ring the settled ring, which is the old ring during a change
+ * @param undertaking the change in progress, or null
+ * @param former the ids of all former members, which are never reused
+ * @param dropping the members that must drop partitions after a finished or cancelled change, each
+ *     with the epoch of that event; no tombstone is purged until they have done so
  */
 public record Membership(
         Epoch epoch,

@@ -4,12 +4,12 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * What it takes to pass from one ring to another, for an operator to judge before it begins.
+ * The data movement that a ring change requires, for an operator to review beforehand.
  *
- * @param copies the replicas to be made, by partition
- * @param partitions how many partitions change their owner
- * @param fewestPartitions how many at least would, for every member to own its share; where more
- *     do, that spreads neighbouring partitions over distinct nodes and zones
+ * @param copies the replicas to create, ordered by partition
+ * @param partitions the number of partitions that change owner
+ * @param fewestPartitions the minimum number that must change owner for balance; any further moves
+ *     spread adjacent partitions over distinct nodes and zones
  */
 public record Movement(List<Transfer> copies, int partitions, int fewestPartitions) {
 

@@ -4,9 +4,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The place of a partition on the ring, counted clockwise from 0.
+ * The index of a partition on the ring, counted clockwise from 0.
  *
- * @param value 0 to {@value Partitioner#MAX_PARTITIONS} less 1
+ * @param value 0 to {@value Partitioner#MAX_PARTITIONS} minus 1
  */
 public record PartitionId(int value) implements Comparable<PartitionId> {
 

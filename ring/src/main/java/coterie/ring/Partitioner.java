@@ -3,10 +3,10 @@ package coterie.ring;
 import java.util.List;
 
 /**
- * Cuts the space of hashes into equal partitions: a key belongs to the partition that the top bits
- * of its hash name. The number is fixed at the cluster's birth.
+ * Divides the hash space into equal partitions. The top bits of a key's hash select its partition.
+ * The number of partitions is fixed at bootstrap.
  *
- * @param partitions how many, a power of two from 1 to {@value #MAX_PARTITIONS}
+ * @param partitions the number of partitions, a power of two from 1 to {@value #MAX_PARTITIONS}
  */
 public record Partitioner(int partitions) {
 

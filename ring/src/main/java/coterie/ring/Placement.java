@@ -3,12 +3,13 @@ package coterie.ring;
 import java.util.stream.IntStream;
 
 /**
- * Owners in the making: who owns what, how many each owns, and how crowded each would be where.
+ * The mutable assignment of partitions on which the claim algorithm works. It tracks owners, the
+ * number of partitions per owner, and the crowding that an owner would cause at each position.
  *
- * <p>Two partitions crowd each other where they are too near for having the same owner or zone;
- * what that counts grows the nearer they are, and an owner counts far more than a zone. Owners can
- * be no farther apart than there are owners, and zones no farther than there are zones, so with
- * fewer than the spacing less is asked.
+ * <p>Two partitions are <em>crowded</em> if they have the same owner or zone and are too close
+ * together. The penalty grows as they get closer, and is much higher for an owner than for a zone.
+ * If there are fewer owners or zones than the spacing, the required distance is reduced to their
+ * number.
  */
 final class Placement {
 

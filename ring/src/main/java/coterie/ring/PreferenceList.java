@@ -7,8 +7,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes that may hold the keys of a partition, the most preferred first: its primaries, and the
- * fallbacks that may stand in for them. Immutable; made by {@link Ring#preferenceList}.
+ * The nodes that may store the keys of a partition, in order of preference: the primaries, then the
+ * fallbacks. It is immutable, and created by {@link Ring#preferenceList}.
  */
 public final class PreferenceList {
 

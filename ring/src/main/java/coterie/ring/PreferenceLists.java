@@ -6,16 +6,16 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The preference lists of one ring, each worked out when it is first asked for.
+ * The preference lists of one ring, computed lazily.
  *
- * <p>The list of a partition walks the ring clockwise from it and takes each owner once; members
- * that own nothing follow, begun at another one for each partition so that they share the work.
- * Then those that are first of their zone go before those that are second of theirs, and so on,
- * which is what "one per zone while zones last" comes to, and makes the list for N a prefix of that
- * for N+1 whatever N is.
+ * <p>A partition's list walks the ring clockwise from that partition, and takes each owner once.
+ * Members that own nothing follow, rotated per partition so that they share the load. The list is
+ * then reordered: the first node of every zone precedes the second node of any zone, and so on.
+ * This places one replica per zone while zones remain, and makes the list for any N a prefix of the
+ * list for N+1.
  *
- * <p>Threads may race to work out the same lists: they come to equal ones, and what they publish is
- * immutable.
+ * <p>Threads may race to compute the same lists. This is harmless, because the results are equal
+ * and immutable.
  */
 final class PreferenceLists {
 
@@ -28,7 +28,7 @@ final class PreferenceLists {
     private final int[] idle;
     private final @Nullable Lists[] kept;
 
-    /** The lists of one partition: by N less 1, as far as they are kept. */
+    /** The cached lists of one partition, indexed by N minus 1. */
     private record Lists(List<NodeId> all, List<PreferenceList> byN) {}
 
     /**

@@ -5,16 +5,17 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * How many partitions each claimant is to own: its proportional share, rounded down or up.
+ * The number of partitions that each claimant should own: its proportional share, rounded down or
+ * up.
  *
- * <p>Which shares are rounded up is free as long as the sum is right. It is used first so that
- * zones, or else claimants, do not become too large to be spaced; then for those who hold more than
- * their share rounded down already, which saves moves; then for the largest remainders (Hamilton's
- * method of apportionment).
+ * <p>Any shares may be rounded up, as long as the total is right. The first priority is that no
+ * zone, or failing that no claimant, becomes too large to be spaced. Next come claimants that
+ * already own more than their share rounded down, which saves moves. The largest remainders come
+ * last (Hamilton's method of apportionment).
  */
 final class Quotas {
 
-    /** What the quotas allow to space: whether it can be had is known exactly, see {@link Deal}. */
+    /** The best spacing that the quotas allow. It is known exactly; see {@link Deal}. */
     enum Attainable {
         /** Consecutive partitions can all have distinct zones. */
         ZONES,

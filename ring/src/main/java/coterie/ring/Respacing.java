@@ -7,16 +7,18 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * Removes crowding from a placement, with as few moves as it finds, along augmenting paths.
+ * Fixes spacing violations (crowding) in a placement along augmenting paths, with as few moves as
+ * it can find.
  *
- * <p>A crowded partition goes to a claimant who is less crowded there. That one is now above its
- * quota and frees a partition, which goes to a third claimant, and so on until the first owner
- * takes what was freed, or somebody whose quota is its share rounded down takes one more where the
- * first owner may have one less. The search goes breadth first and counts partitions that moved
- * already as no further step, so the first path found costs the fewest moves. It is the augmenting
- * path of a bipartite matching (Hopcroft and Karp, 1973), with the difference that partitions
- * change under their neighbours; so a path is walked for a trial, and taken back unless it made the
- * ring less crowded as a whole.
+ * <p>A crowded partition moves to a claimant that is less crowded at that position. That claimant
+ * now exceeds its quota and passes a partition to a third claimant, and so on. The path ends when
+ * the first owner takes the freed partition. It also ends when a claimant whose share was rounded
+ * down takes an extra partition, if the first owner may have one fewer.
+ *
+ * <p>The search is breadth-first, and partitions that have already moved add no cost, so the first
+ * path found has the fewest moves. This is the augmenting path of bipartite matching (Hopcroft and
+ * Karp, 1973), except that each move changes the crowding of its neighbours. A path is therefore
+ * applied tentatively, and rolled back unless it reduces the total crowding.
  */
 final class Respacing {
 

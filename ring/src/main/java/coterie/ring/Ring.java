@@ -7,12 +7,12 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who owns which partition, and so which nodes hold a key: an immutable snapshot that every node of
- * the cluster shares.
+ * The consistent-hashing ring: an immutable assignment of partitions to members, shared by every
+ * node of the cluster.
  *
- * <p>The hash of a key names one of its equal partitions, {@link #partitioner}. Each partition has
- * one {@link #owner}, which {@link Claim} chose. The nodes that hold a key are the first N of its
- * partition's {@link #preferenceList}. Each change of the members makes a new ring with the next
+ * <p>A key's hash selects one of the equal partitions ({@link #partitioner}). Each partition has
+ * one {@link #owner}, chosen by {@link Claim}. A key is stored on the first N nodes of its
+ * partition's {@link #preferenceList}. Each membership change creates a new ring with the next
  * {@link #epoch}.
  */
 public final class Ring {

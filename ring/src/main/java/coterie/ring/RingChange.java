@@ -3,7 +3,10 @@ package coterie.ring;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What an operator may ask of the members. The cluster agrees on it before anything moves. */
+/**
+ * A membership change that an operator can request. It is committed to the metadata log before any
+ * data moves.
+ */
 public sealed interface RingChange {
 
     /** The member whose place in the ring changes; the one that joins where one takes another's. */
@@ -22,26 +25,26 @@ public sealed interface RingChange {
     }
 
     /**
-     * A living member hands its partitions over and goes.
+     * A live member hands over its partitions and leaves.
      *
-     * @param force even if fewer members remain than a bucket's n
+     * @param force whether to proceed even if fewer members remain than a bucket's n
      */
     record Leave(NodeId subject, boolean force) implements RingChange {}
 
     /**
-     * A dead member goes; nobody waits for it.
+     * A dead member is removed without waiting for it.
      *
-     * @param force even if fewer members remain than a bucket's n
+     * @param force whether to proceed even if fewer members remain than a bucket's n
      */
     record Remove(NodeId subject, boolean force) implements RingChange {}
 
     /**
-     * A node takes exactly the partitions of a member, which goes.
+     * A node takes over exactly the partitions of a member, which leaves.
      *
-     * @param replaced the member that goes
-     * @param by who takes its place: a standby, or a node that joins so; its weight is of no
-     *     account
-     * @param isDead whether nobody is to wait for the one that goes
+     * @param replaced the member that leaves
+     * @param by the replacement: a standby, or a node that joins with this change; its weight is
+     *     ignored
+     * @param isDead whether to proceed without waiting for the replaced member
      */
     record Replace(NodeId replaced, Member by, boolean isDead) implements RingChange {
         @Override
@@ -50,7 +53,7 @@ public sealed interface RingChange {
         }
     }
 
-    /** A member gets another weight or zone. */
+    /** A member's weight or zone changes. */
     record Reshape(Member member) implements RingChange {
         @Override
         public NodeId subject() {

@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Which wishes to change the members are granted. */
+/** Validates a requested ring change against the current membership. */
 final class RingChangeRules {
 
     private static final String FORCE = "use force to proceed";

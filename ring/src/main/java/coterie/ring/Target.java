@@ -3,12 +3,12 @@ package coterie.ring;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node to which a request for a key goes: a primary, or a fallback and the primary for which it
- * stands in.
+ * The destination of a request for a key: a primary, or a fallback together with the primary that
+ * it replaces.
  *
- * @param node the node to ask
- * @param standsInFor the unreachable primary whose part the node takes, or null where it is a
- *     primary itself
+ * @param node the node to contact
+ * @param standsInFor the unreachable primary that the node replaces, or null if the node is a
+ *     primary
  */
 public record Target(NodeId node, @Nullable NodeId standsInFor) {
 

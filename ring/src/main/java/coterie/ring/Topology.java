@@ -4,16 +4,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rings that requests go by at one epoch: one where all is settled, two while the cluster
- * passes from one to the other.
+ * The rings that route requests in one epoch: one ring normally, and two during a ring change.
  *
- * <p>Reads have one ring. Writes have both, and need their W among the primaries of each: so
- * whoever still reads by the one, and whoever already reads by the other, meets every acknowledged
- * write.
+ * <p>Reads use one ring. Writes use both, and need W acknowledgements from the primaries of each. A
+ * read on either ring therefore intersects every acknowledged write.
  *
- * @param reads the ring of reads, and of writes
- * @param also the other ring of writes, or null where there is none; of the same partitions and
- *     epoch
+ * @param reads the ring for reads and writes
+ * @param also the second ring for writes, with the same partitions and epoch, or null
  */
 public record Topology(Ring reads, @Nullable Ring also) {
 

@@ -6,12 +6,11 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * A replica of a partition that has to be made when one ring takes the place of another.
+ * A copy of a partition from one node to another that a ring change requires.
  *
- * @param partition what is copied
- * @param from a primary of the partition in the ring before; the one that departs where there is
- *     one
- * @param to a primary of the partition in the ring after, which was none before
+ * @param partition the partition to copy
+ * @param from a primary of the partition in the old ring; the departing one, if there is one
+ * @param to a primary of the partition in the new ring that was not one before
  */
 public record Transfer(PartitionId partition, NodeId from, NodeId to) {
 

@@ -1,17 +1,17 @@
 package coterie.ring;
 
 /**
- * A change of the ring that is under way.
+ * A ring change in progress.
  *
- * @param change what was asked for
- * @param step how far it is
- * @param isCancelled whether it walks back
- * @param next the ring to which it leads
+ * @param change the requested change
+ * @param step the current step
+ * @param isCancelled whether the change is being rolled back
+ * @param next the target ring
  */
 public record Undertaking(RingChange change, Step step, boolean isCancelled, Ring next) {
 
     /**
-     * The steps of a change, each an epoch of its own; after the last one the new ring is settled.
+     * The steps of a change, each with its own epoch. The new ring is settled after the last step.
      */
     public enum Step {
         /**

@@ -1,23 +1,26 @@
 package coterie.ring;
 
-/** What comes of a wish to change the members. */
+/** The result of requesting a ring change. */
 public sealed interface Verdict {
 
     /**
-     * It is granted.
+     * The change was accepted.
      *
-     * @param next what holds from the next epoch on
+     * @param next the membership from the next epoch on
      */
     record Accepted(Membership next) implements Verdict {}
 
     /**
-     * It is not, and nothing has changed.
+     * The change was rejected, and nothing has changed.
      *
-     * @param detail in words for an operator: the offender and what is allowed
+     * @param detail a message for the operator, which states what is wrong and what is allowed
      */
     record Rejected(Reason reason, String detail) implements Verdict {}
 
-    /** Why a wish is not granted. The ordinals go over the wire: append only. */
+    /**
+     * The reason for a rejection. The ordinals are part of the wire format, so only append
+     * constants.
+     */
     enum Reason {
         /** It names somebody who is no member. */
         UNKNOWN_MEMBER,

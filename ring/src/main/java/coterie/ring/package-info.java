@@ -1,11 +1,11 @@
 /**
- * Which nodes hold which keys.
+ * Consistent hashing and membership, which determine the nodes that store each key.
  *
- * <p>In reading order: {@link coterie.ring.Ring}, {@link coterie.ring.PreferenceList}, {@link
+ * <p>Reading order: {@link coterie.ring.Ring}, {@link coterie.ring.PreferenceList}, {@link
  * coterie.ring.Key}, {@link coterie.ring.Partitioner}, {@link coterie.ring.Claim}.
  *
- * <p>Immutable values and pure functions. It knows nothing of time, threads, messages, storage, or
- * which nodes are up, and imports nothing but the JDK and JSpecify.
+ * <p>The package consists of immutable values and pure functions. It is independent of time,
+ * threads, messages, storage and failure detection, and imports only the JDK and JSpecify.
  */
 @NullMarked
 package coterie.ring;
