@@ -3,7 +3,7 @@ package coterie.consensus;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** Bytes that do not change and mean nothing here: a command, or the state of who applies them. */
+/** An immutable byte string that is opaque to the log: a command, or a state machine's state. */
 public final class Bytes {
 
     /** None at all. */

@@ -4,15 +4,15 @@ import coterie.ring.NodeId;
 import java.util.List;
 
 /**
- * What a {@link ReplicatedLog} wants done after an input: persist this, and only when all of it is
- * durable, do that. What it sends rests on what it persists; a promise that a crash can undo is
- * none.
+ * The actions that a {@link ReplicatedLog} requests after an input: writes to persist, and actions
+ * to perform only once all those writes are durable. The messages depend on the writes, because a
+ * promise must survive a crash.
  *
- * <p>Inputs need not wait for it. But effects are carried out in the order of their inputs, each
- * only after those before: not even effects that persist nothing overtake.
+ * <p>Further inputs need not wait for these actions. However, effects must be executed in input
+ * order, each after the previous one has completed, even if it persists nothing.
  *
- * @param persist in this order; may be empty
- * @param then what follows once that is durable
+ * @param persist the writes, in order; may be empty
+ * @param then the actions to perform once the writes are durable
  */
 public record Effects(List<LogState.Write> persist, Then then) {
 
@@ -27,12 +27,12 @@ public record Effects(List<LogState.Write> persist, Then then) {
     }
 
     /**
-     * What may be done only once all before it is durable.
+     * The actions that may be performed only once all earlier writes are durable.
      *
-     * @param sends to be sent, in this order; each may be lost. One to this node itself is given
-     *     back to it as an input, so that its own vote, too, counts only when it is durable
-     * @param notices what has come of it
-     * @param events what was rare about it, to be counted: constants of the protocol's own enum
+     * @param sends the messages to send, in order; any may be lost. A message to this node is fed
+     *     back as an input, so that its own vote also counts only once it is durable
+     * @param notices the notifications for the log's user
+     * @param events rare events to count, as constants of the protocol's own enum
      */
     public record Then(List<Send> sends, List<Notice> notices, List<Enum<?>> events) {
 
@@ -49,6 +49,6 @@ public record Effects(List<LogState.Write> persist, Then then) {
         }
     }
 
-    /** A message and whom it is for. */
+    /** A message and its recipient. */
     public record Send(NodeId to, LogMessage message) {}
 }

@@ -1,6 +1,6 @@
 package coterie.consensus;
 
-/** What stands in a slot of the log. */
+/** An entry of the replicated log, which occupies one slot. */
 public sealed interface Entry {
 
     /** What it costs in a batch beside its bytes. */
@@ -13,9 +13,9 @@ public sealed interface Entry {
     int sizeBytes();
 
     /**
-     * Something for the {@link StateMachine}.
+     * A command for the {@link StateMachine}.
      *
-     * @param bytes what only the state machine understands
+     * @param bytes the command, which only the state machine interprets
      */
     record Command(ProposalId id, Bytes bytes) implements Entry {
         @Override
@@ -25,12 +25,12 @@ public sealed interface Entry {
     }
 
     /**
-     * Other voters from the next slot on. It has no effect if those in force are not the ones that
-     * its proposer knew: of two changes made at the same time one must not undo the other, and one
-     * that was long on its way must not bring back a voter that is gone.
+     * A reconfiguration that replaces the voters from the next slot on. It has no effect unless the
+     * current voters are those that its proposer knew. Otherwise one of two concurrent changes
+     * could undo the other, and a delayed change could restore a removed voter.
      *
-     * @param before those that its proposer knew
-     * @param after those to come
+     * @param before the voters that the proposer knew
+     * @param after the new voters
      */
     record ChangeVoters(ProposalId id, Voters before, Voters after) implements Entry {
         @Override

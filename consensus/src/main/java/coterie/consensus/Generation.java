@@ -3,13 +3,13 @@ package coterie.consensus;
 import java.util.Comparator;
 
 /**
- * Which life of the cluster's log something belongs to. A cluster that lost most of its voters for
- * good goes on in a new generation; whoever missed that still speaks of the old one, and nobody
- * listens.
+ * Identifies the cluster's log between two forced recoveries. A cluster that has permanently lost
+ * most of its voters continues in a new generation. Messages from nodes that are still in the old
+ * generation are ignored.
  *
- * @param number 1 for the founders' generation, one more with each recovery; 0 in {@link #NONE}
- * @param salt random where the generation comes of a recovery, so that two recoveries made by
- *     mistake do not pass for one; 0 for the founders'
+ * @param number 1 at bootstrap, incremented by each recovery; 0 in {@link #NONE}
+ * @param salt a random number chosen by the recovery, which distinguishes two recoveries run by
+ *     mistake; 0 at bootstrap
  */
 public record Generation(long number, long salt) implements Comparable<Generation> {
 

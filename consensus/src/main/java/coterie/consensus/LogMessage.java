@@ -2,7 +2,10 @@ package coterie.consensus;
 
 import org.jspecify.annotations.Nullable;
 
-/** What members say to each other about a log. All but this is the protocol's own affair. */
+/**
+ * A message between members about the replicated log. Everything beyond this interface is specific
+ * to the protocol.
+ */
 public interface LogMessage {
     /** The sender's; a message of another one is not listened to. */
     Generation generation();

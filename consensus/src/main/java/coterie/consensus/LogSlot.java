@@ -1,7 +1,7 @@
 package coterie.consensus;
 
 /**
- * A place in the log. The founding state stands at slot 0, the first entry at slot 1.
+ * An index in the log. Slot 0 holds the bootstrap state, and slot 1 the first entry.
  *
  * @param number 0 or more
  */

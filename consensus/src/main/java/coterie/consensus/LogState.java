@@ -1,8 +1,8 @@
 package coterie.consensus;
 
 /**
- * All that a node must find again on its disk to go on with its part in a log. What it has promised
- * to others is there, too, and is the protocol's own affair.
+ * The durable state that a node needs to resume its participation in a log. It includes the node's
+ * promises, in a form specific to the protocol.
  */
 public interface LogState {
 
@@ -18,8 +18,8 @@ public interface LogState {
     LogState with(Write write);
 
     /**
-     * Something to be made durable. Writes may be stored one by one, in their order: what a crash
-     * leaves is right as long as it is a prefix.
+     * A change to persist. Writes may be stored one at a time, in order: any prefix that survives a
+     * crash is a valid state.
      */
     interface Write {}
 }

@@ -1,27 +1,27 @@
 package coterie.consensus;
 
-/** What the node that takes part hears of its log. */
+/** A notification from the replicated log to the local node. */
 public sealed interface Notice
         permits Notice.Learned, Notice.Installed, Notice.LeadershipConfirmed, ProposalOutcome {
 
     /**
-     * An entry was chosen, and applied.
+     * An entry was chosen and applied.
      *
-     * @param effective whether it had an effect: it has none a second time, too late, or on voters
-     *     that are no longer in force
+     * @param effective whether the entry took effect; it does not if it is a duplicate, was chosen
+     *     too late, or changes voters that are no longer current
      */
     record Learned(LogSlot slot, Entry entry, boolean effective) implements Notice {}
 
-    /** The state machine was given a whole state. */
+    /** The state machine was restored from a snapshot. */
     record Installed(Generation generation, LogSlot slot) implements Notice {}
 
     /**
-     * This node leads, and it knows all that was chosen before {@code sinceNanos}: a majority of
-     * the voters has confirmed since that it follows no later leader.
+     * This node is the leader and has learned everything chosen before {@code sinceNanos}. Since
+     * then, a majority of the voters has confirmed that it follows no later leader.
      *
-     * @param term another number each time that this node comes to lead in the same generation
+     * @param term a number that differs each time this node becomes leader within a generation
      * @param next the first slot that this node has not learned
-     * @param sinceNanos by this node's own clock
+     * @param sinceNanos a time on this node's clock
      */
     record LeadershipConfirmed(long term, LogSlot next, long sinceNanos) implements Notice {}
 }

@@ -4,15 +4,16 @@ import coterie.ring.NodeId;
 import java.util.Comparator;
 
 /**
- * Names a proposal, so that it takes effect once although it may be sent, and chosen, again.
+ * Identifies a proposal, so that it takes effect only once even if it is sent and chosen
+ * repeatedly.
  *
- * <p>It tells when it was born: an entry counts only within {@link #WINDOW_SLOTS} of that, and so
- * nobody has to remember for longer which proposals have been chosen. A count of slots, not a time:
- * every learner comes to the same verdict.
+ * <p>The id includes the slot after which the proposal was created. An entry takes effect only
+ * within {@link #WINDOW_SLOTS} of that slot, so chosen proposals need not be remembered for longer.
+ * The window is measured in slots instead of time, so that all learners reach the same result.
  *
- * @param proposer who proposed it first
- * @param number random
- * @param bornAfter the last slot that its proposer knew then
+ * @param proposer the original proposer
+ * @param number a random number
+ * @param bornAfter the last slot that the proposer knew when it created the proposal
  */
 public record ProposalId(NodeId proposer, long number, LogSlot bornAfter)
         implements Comparable<ProposalId> {

@@ -1,24 +1,24 @@
 package coterie.consensus;
 
-/** How a proposal ended, for the node that proposed it. */
+/** The outcome of a proposal, as reported to the node that proposed it. */
 public sealed interface ProposalOutcome extends Notice {
 
     /** Which. */
     ProposalId id();
 
-    /** It was chosen, and every member applies it at this slot. */
+    /** The proposal was chosen, and every member applies it at this slot. */
     record Decided(ProposalId id, LogSlot slot) implements ProposalOutcome {}
 
-    /** It surely has no effect, now or later. */
+    /** The proposal has had no effect and never will. */
     record Ineffective(ProposalId id) implements ProposalOutcome {}
 
-    /** It was never told to anybody: it surely has no effect. */
+    /** The proposal was never sent, so it has no effect. */
     record Refused(ProposalId id, Cause cause) implements ProposalOutcome {}
 
-    /** The time is up. It may yet be chosen. */
+    /** The proposal timed out. It may still be chosen. */
     record Unknown(ProposalId id) implements ProposalOutcome {}
 
-    /** Why a proposal was told to nobody. */
+    /** The reason why a proposal was never sent. */
     enum Cause {
         /** Too many are waiting. */
         FULL,

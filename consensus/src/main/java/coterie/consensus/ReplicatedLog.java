@@ -4,12 +4,12 @@ import coterie.ring.NodeId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's part in a log on which all members agree.
+ * A node's interface to the log that the members replicate by consensus.
  *
- * <p>A pure state machine. It is given messages, the time and proposals, and returns what is to be
- * done ({@link Effects}): persist this, then send that. Commands that were agreed on are applied to
- * a {@link StateMachine} meanwhile. One thread at a time; no method may be called again before the
- * order of its effects among others' is settled.
+ * <p>It is a pure state machine: it receives messages, the time and proposals, and returns the
+ * {@link Effects} to persist and then send. During these calls it applies chosen commands to a
+ * {@link StateMachine}. It is not thread-safe, and the caller must fix the order of one call's
+ * effects before making the next call.
  */
 public interface ReplicatedLog {
 

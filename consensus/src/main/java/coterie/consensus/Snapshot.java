@@ -3,14 +3,14 @@ package coterie.consensus;
 import java.util.List;
 
 /**
- * All that a log says up to a slot, in place of its entries.
+ * The state of a log up to a slot, which replaces the entries up to that slot.
  *
- * @param generation of the log
- * @param slot the last one that it covers
- * @param voters those in force after it
- * @param recent the proposals chosen in the last {@link ProposalId#WINDOW_SLOTS}, in the order of
- *     their slots, so that none takes effect again
- * @param state that of the {@link StateMachine}
+ * @param generation the log's generation
+ * @param slot the last slot covered
+ * @param voters the voters after that slot
+ * @param recent the proposals chosen in the last {@link ProposalId#WINDOW_SLOTS}, in slot order, so
+ *     that none takes effect twice
+ * @param state the state of the {@link StateMachine}
  */
 public record Snapshot(
         Generation generation, LogSlot slot, Voters voters, List<Chosen> recent, Bytes state) {

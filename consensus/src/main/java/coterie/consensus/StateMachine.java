@@ -4,10 +4,11 @@ import coterie.ring.NodeId;
 import java.util.Collection;
 
 /**
- * What the log is for: everybody applies the same commands in the same order to the same state.
+ * The replicated state machine: every member applies the same commands in the same order to the
+ * same state.
  *
- * <p>A decision is applied as soon as it is known, which may be before this node's disk has it. It
- * stands all the same: a majority of the voters has it on disk.
+ * <p>A command is applied as soon as it is known to be chosen, possibly before this node has
+ * persisted it. This is safe because a majority of the voters has persisted it.
  */
 public interface StateMachine {
 

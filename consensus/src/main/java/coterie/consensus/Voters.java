@@ -8,14 +8,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Whose votes count, under which incarnation.
+ * The voting members of the log, each with the incarnation under which its votes count.
  *
- * <p>A voter that lost its disk has forgotten how it voted. It comes back under another
- * incarnation, which counts for nothing until an entry of the log has admitted it; until then the
- * voter is one that fails.
+ * <p>A voter that loses its disk loses its votes. It restarts under a new incarnation, which does
+ * not count until a log entry admits it. Until then, the voter is equivalent to a failed one.
  *
- * @param incarnations by node, in their order, each as old as the node's disk; {@link #UNKNOWN} for
- *     a voter that has not been admitted yet
+ * @param incarnations the incarnation of each voter, sorted by node; it lasts as long as the node's
+ *     disk, and is {@link #UNKNOWN} for a voter that has not been admitted yet
  */
 public record Voters(SortedMap<NodeId, Long> incarnations) {
 

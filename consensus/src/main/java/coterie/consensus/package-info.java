@@ -1,13 +1,13 @@
 /**
- * A log on which the members agree, as its users see it.
+ * The API of the replicated log.
  *
- * <p>Read {@link coterie.consensus.ReplicatedLog}, through which a node takes part, and {@link
- * coterie.consensus.Effects}, which it returns; then {@link coterie.consensus.StateMachine}, to
- * which the entries are applied, and {@link coterie.consensus.Notice}: what was agreed on, and who
- * surely leads. The rest is what a log holds: an {@link coterie.consensus.Entry} in each {@link
- * coterie.consensus.LogSlot}, and a {@link coterie.consensus.Snapshot} in place of the first ones.
+ * <p>Start with {@link coterie.consensus.ReplicatedLog}, through which a node participates, and the
+ * {@link coterie.consensus.Effects} that it returns. Entries are applied to a {@link
+ * coterie.consensus.StateMachine}, and a {@link coterie.consensus.Notice} reports chosen entries
+ * and confirmed leadership. A log holds one {@link coterie.consensus.Entry} in each {@link
+ * coterie.consensus.LogSlot}, and a {@link coterie.consensus.Snapshot} replaces the oldest entries.
  *
- * <p>How the members come to agree is not known here.
+ * <p>This package is independent of the consensus protocol.
  */
 @NullMarked
 package coterie.consensus;

@@ -12,16 +12,17 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * All that a node must find again on its disk. Whoever has lost any of it begins {@link #fresh},
- * under a new incarnation, and its votes count for nothing until the log has admitted that.
+ * The consensus state that a node keeps on disk. A node that has lost any of it starts {@link
+ * #fresh} under a new incarnation, and its votes do not count until the log admits that
+ * incarnation.
  *
- * @param incarnation of the acceptor: random, not {@link Voters#UNKNOWN}
- * @param enrolled whether a founder may vote in slot 1
- * @param notes the incarnations under which other founders were met
+ * @param incarnation the acceptor's random incarnation, never {@link Voters#UNKNOWN}
+ * @param enrolled whether this initial member may vote in slot 1
+ * @param notes the first incarnation seen of each other initial member
  * @param votes what the protocol has promised and accepted
- * @param snapshot what came before the entries
- * @param entries those chosen, without a gap, up to the last one learned; they may begin before the
- *     snapshot's slot
+ * @param snapshot the state before the entries
+ * @param entries the chosen entries, without gaps, up to the last one learned; they may begin
+ *     before the snapshot's slot
  */
 public record DurableState(
         long incarnation,

@@ -10,13 +10,14 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * How a founder comes to vote in slot 1, before the log can say which acceptors count.
+ * The handshake that allows an initial member to vote in slot 1, before the log can define which
+ * acceptors count.
  *
- * <p>A founder that starts with an empty disk cannot tell whether it starts for the first time or
- * has lost its disk, and with it a vote. So before it casts any, it asks the other founders whether
- * they have met it under another incarnation. Each notes on its disk the first one that it meets,
- * and answers with that. Once enough of them answer with its own the founder may vote. From slot 2
- * on the log tells: the entry of slot 1 names the incarnations that count.
+ * <p>An initial member with an empty disk cannot tell a first start from a lost disk, and thus a
+ * lost vote. Before it votes, it therefore asks the other initial members whether they have seen it
+ * under another incarnation. Each of them persists the first incarnation that it sees, and returns
+ * that one. The member may vote once enough of them return its current incarnation. From slot 2 on
+ * the log decides, because the entry in slot 1 lists the incarnations that count.
  */
 public final class Enrolment {
 

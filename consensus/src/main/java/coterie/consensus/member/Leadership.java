@@ -5,10 +5,11 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who this node believes to lead, and when it is time to try itself. Belief only: two may lead at
- * once and nothing goes wrong, but little gets chosen while they outbid each other. So whoever
- * failed waits for a random time that grows with each failure, until one is left alone for long
- * enough ("Paxos Made Simple", §2.4).
+ * Tracks the presumed leader, and decides when this node should campaign.
+ *
+ * <p>Safety does not depend on it. Two leaders at once are harmless, but make little progress while
+ * they preempt each other. A failed candidate therefore backs off for a random time that grows with
+ * each failure, until one runs undisturbed for long enough ("Paxos Made Simple", §2.4).
  */
 public final class Leadership {
 

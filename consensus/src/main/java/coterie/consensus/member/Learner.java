@@ -17,13 +17,13 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Learns what was chosen, applies it, and teaches others. Every member does, whether or not it
- * votes.
+ * Learns and applies the chosen entries, and serves them to members that lag. Every member is a
+ * learner, whether or not it votes.
  *
- * <p>Whoever gets an entry chosen tells all members once; who misses that asks somebody, when it
- * hears of a later slot or has heard nothing for long, and gets the entries it lacks, or a snapshot
- * where they have been truncated (Chandra, Griesemer and Redstone, "Paxos Made Live", PODC 2007,
- * §4.2, §5.5).
+ * <p>The node that gets an entry chosen announces it to all members once. A member that misses the
+ * announcement asks a peer when it sees a later slot, or after a long silence. It receives the
+ * missing entries, or a snapshot if they have been truncated (Chandra, Griesemer and Redstone,
+ * "Paxos Made Live", PODC 2007, §4.2, §5.5).
  */
 public final class Learner {
 

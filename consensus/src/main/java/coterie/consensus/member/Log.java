@@ -16,8 +16,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What has been chosen, as far as this node has learned: a snapshot and the entries since, without
- * a gap. It says who votes in the next slot, and which proposals have had their effect.
+ * The chosen entries that this node has learned: a snapshot and the entries after it, without gaps.
+ * It determines the voters of the next slot, and which proposals have taken effect.
  */
 public final class Log {
 

@@ -1,6 +1,6 @@
 package coterie.consensus.member;
 
-/** What is rare enough to be worth a count; some test hits each. */
+/** The rare events of the log that are counted. Each is covered by a test. */
 public enum LogEvent {
     /** A message of another generation was not listened to. */
     OTHER_GENERATION,

@@ -19,10 +19,10 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member's part in the log, whose entries the given protocol decides.
+ * The implementation of {@link ReplicatedLog} for one member, with a pluggable consensus protocol.
  *
- * <p>Here stands the gate between generations, and between the incarnations of this node's
- * acceptor; all else is the {@link Participant}'s.
+ * <p>It isolates generations, and the incarnations of this node's acceptor, from each other. It
+ * delegates everything else to the {@link Participant}.
  */
 public final class LogNode implements ReplicatedLog {
 

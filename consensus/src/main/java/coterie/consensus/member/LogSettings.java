@@ -1,20 +1,21 @@
 package coterie.consensus.member;
 
 /**
- * The times and limits of a node that takes part. All nodes of a cluster may have different ones;
- * only how soon something is chosen depends on them.
+ * The timeouts and limits of a node's replicated log. They may differ between the nodes of a
+ * cluster, because they affect only how soon entries are chosen.
  *
- * @param retryNanos how long to wait for an answer before a question is sent again
- * @param heartbeatNanos how often the one that leads asks the voters to confirm its ballot
- * @param silenceNanos how long a leader may be silent before others try to lead, and may hear from
- *     no majority before it gives up; up to as much again is added at random
- * @param backoffNanos how long, at most, a proposer waits after its first failure; twice as long
- *     after each further one, up to {@link #MAX_BACKOFF_DOUBLINGS}
- * @param pollNanos how long a member may hear nothing before it asks somebody what it has missed
- * @param keptEntries how many of the last entries are kept beside a snapshot, for members that are
- *     a little behind; at twice as many a new snapshot is made
- * @param batchBytes how many bytes of entries to send at a time, unless a single one has more
- * @param pendingProposals how many proposals may wait at a node, its own and those it was sent
+ * @param retryNanos how long to wait for a response before resending a request
+ * @param heartbeatNanos how often the leader asks the voters to confirm its ballot
+ * @param silenceNanos the election timeout: how long a leader may be silent before others campaign,
+ *     and may go without a majority before it steps down; random jitter of up to the same length is
+ *     added
+ * @param backoffNanos the maximum backoff after a proposer's first failure; it doubles with each
+ *     further failure, up to {@link #MAX_BACKOFF_DOUBLINGS} times
+ * @param pollNanos how long a member may receive nothing before it polls a peer for missed entries
+ * @param keptEntries how many recent entries are retained with a snapshot, for members that lag
+ *     slightly; a new snapshot is taken at twice this number
+ * @param batchBytes the maximum bytes of entries per message, unless a single entry is larger
+ * @param pendingProposals the maximum number of pending proposals at a node, local and forwarded
  */
 public record LogSettings(
         long retryNanos,

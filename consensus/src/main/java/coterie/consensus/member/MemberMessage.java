@@ -9,32 +9,32 @@ import coterie.ring.NodeId;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What members say to each other whichever protocol decides. */
+/** The log messages that are common to all consensus protocols. */
 public sealed interface MemberMessage extends LogMessage {
     @Override
     default boolean asksForVote() {
         return false;
     }
 
-    /** Propose this, please. Sent by the node that proposes it to the one that leads. */
+    /** Forwards a proposal to the leader. */
     record Propose(Generation generation, Entry entry) implements MemberMessage {}
 
     /**
-     * What was chosen from this slot on?
+     * Requests the entries chosen from a slot on.
      *
-     * @param slot the first that the sender has not learned
-     * @param incarnation that of the sender's acceptor, for whoever makes voters of members
+     * @param slot the first slot that the sender has not learned
+     * @param incarnation the incarnation of the sender's acceptor, needed to make it a voter
      */
     record CatchUp(Generation generation, LogSlot slot, long incarnation)
             implements MemberMessage {}
 
     /**
-     * These were, a bounded number of bytes of them.
+     * A batch of chosen entries, limited in bytes.
      *
-     * @param slot that of the first
-     * @param entries one a slot, possibly none
+     * @param slot the slot of the first entry
+     * @param entries one entry per slot, possibly none
      * @param next the first slot that the sender has not learned
-     * @param leader who leads, as far as the sender knows
+     * @param leader the leader, as far as the sender knows
      */
     record Entries(
             Generation generation,
@@ -49,7 +49,7 @@ public sealed interface MemberMessage extends LogMessage {
         }
     }
 
-    /** Too long ago: begin with this. */
+    /** A snapshot, sent in place of entries that have been truncated. */
     record Install(Snapshot snapshot) implements MemberMessage {
         @Override
         public Generation generation() {
@@ -57,18 +57,18 @@ public sealed interface MemberMessage extends LogMessage {
         }
     }
 
-    /** A founder asks another: have you met me under any other incarnation? */
+    /** Asks another initial member whether it has seen the sender under a different incarnation. */
     record Enrol(Generation generation, long incarnation) implements MemberMessage {}
 
     /**
-     * The answer, on disk.
+     * The response to {@link Enrol}, sent once it is durable.
      *
-     * @param incarnation the one under which the asker is known from now on: its own, or an earlier
+     * @param incarnation the incarnation recorded for the requester: its current one, or an earlier
      *     one
-     * @param own that of the sender
+     * @param own the sender's incarnation
      */
     record Enrolled(Generation generation, long incarnation, long own) implements MemberMessage {}
 
-    /** You are of a generation that is past. */
+    /** Tells the recipient that its generation is obsolete. */
     record Superseded(Generation generation) implements MemberMessage {}
 }

@@ -23,9 +23,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's part in one generation: its learner, its proposals and its voter. It gives each message
- * to the one whom it is for, unless it should not have been sent: then it is counted, and changes
- * nothing.
+ * A node's learner, pending proposals and voter within one generation of the log. It dispatches
+ * each message to the right one. An invalid message is counted and ignored.
  */
 final class Participant {
 

@@ -6,28 +6,29 @@ import coterie.consensus.LogState;
 import coterie.consensus.Snapshot;
 import coterie.ring.NodeId;
 
-/** Something to be made durable; {@link DurableState#with} says what it changes on disk. */
+/** A change to a node's durable consensus state. {@link DurableState#with} defines its effect. */
 public sealed interface Persist extends LogState.Write {
 
-    /** A new life of this node's consensus begins; nothing of an earlier one is kept. */
+    /** Replaces the node's entire consensus state. */
     record Began(DurableState state) implements Persist {}
 
-    /** These take the place of the voter's earlier votes. */
+    /** Replaces the voter's earlier votes. */
     record Voted(Votes votes) implements Persist {}
 
-    /** This was chosen; a vote of this slot is no longer needed. */
+    /** Records a chosen entry. A vote in this slot is no longer needed. */
     record Chosen(LogSlot slot, Entry entry) implements Persist {}
 
     /**
-     * A snapshot, one's own or a peer's, takes the place of the last one.
+     * Replaces the last snapshot with a local snapshot or one from a peer.
      *
-     * @param keptFrom entries before this slot are dropped, and a vote that the snapshot covers
+     * @param keptFrom the first slot to retain; earlier entries are dropped, as is a vote that the
+     *     snapshot covers
      */
     record Snapshotted(Snapshot snapshot, LogSlot keptFrom) implements Persist {}
 
-    /** That founder was met under this incarnation. */
+    /** Records the incarnation under which an initial member was seen. */
     record Noted(NodeId founder, long incarnation) implements Persist {}
 
-    /** This founder may vote. */
+    /** Records that this initial member may vote. */
     record Enrolled() implements Persist {}
 }

@@ -16,8 +16,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The proposals that wait at a node, in the order in which they came: its own, until their outcome
- * is known or their time is up, and others' that it was sent as a leader.
+ * The pending proposals at a node, in arrival order. They are the node's own, until their outcome
+ * is known or they time out, and those forwarded to it as leader.
  */
 public final class Proposals {
 

@@ -5,7 +5,7 @@ import coterie.consensus.ProposalId;
 import coterie.ring.NodeId;
 import java.util.random.RandomGenerator;
 
-/** What a {@link Voter} has of its member. */
+/** The identity and components of a member that its {@link Voter} uses. */
 public record Seat(
         NodeId self,
         Generation generation,

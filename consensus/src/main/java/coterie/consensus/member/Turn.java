@@ -8,7 +8,7 @@ import coterie.ring.NodeId;
 import java.util.ArrayList;
 import java.util.List;
 
-/** One input's effects, as they come together. */
+/** Collects the effects of one input. */
 public final class Turn {
 
     private final long nowNanos;

@@ -4,11 +4,11 @@ import coterie.consensus.LogMessage;
 import coterie.ring.NodeId;
 
 /**
- * A member's part in deciding: all that differs between Paxos, Raft and ZAB. It hands each decision
- * to the {@link Learner}.
+ * The protocol-specific part of a member: everything that differs between Paxos, Raft and ZAB. It
+ * passes each decision to the {@link Learner}.
  */
 public interface Voter {
-    /** Makes the voter of a member, as it goes on from what its disk holds. */
+    /** A factory that creates a member's voter from its durable state. */
     @FunctionalInterface
     interface Protocol {
         Voter open(Seat seat, DurableState found);

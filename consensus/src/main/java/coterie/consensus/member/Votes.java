@@ -2,9 +2,9 @@ package coterie.consensus.member;
 
 import coterie.consensus.LogSlot;
 
-/** What a {@link Voter} must find again on its disk. */
+/** The protocol-specific durable state of a {@link Voter}. */
 public interface Votes {
-    /** Of one that has never voted, in any protocol. */
+    /** The state of a node that has never voted, in any protocol. */
     enum None implements Votes {
         NONE
     }

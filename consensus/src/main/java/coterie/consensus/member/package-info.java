@@ -1,8 +1,8 @@
 /**
- * What each member does for the log, whichever protocol decides: it learns, teaches, proposes and
- * keeps all that on its disk. Read {@link coterie.consensus.member.LogNode}, {@link
- * coterie.consensus.member.Participant} and {@link coterie.consensus.member.Voter}, behind which
- * the protocols stand. It knows none of them.
+ * The protocol-independent part of the replicated log: learning, catch-up, proposals and durable
+ * state. Start with {@link coterie.consensus.member.LogNode}, {@link
+ * coterie.consensus.member.Participant} and {@link coterie.consensus.member.Voter}, which the
+ * protocols implement. This package depends on none of them.
  */
 @NullMarked
 package coterie.consensus.member;

@@ -17,14 +17,14 @@ import coterie.ring.NodeId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The memory of Paxos. It keeps two promises: to accept nothing in a ballot lower than one that it
- * has promised, and to tell whoever asks for a promise what it has accepted. Both are on disk
- * before anybody hears of them.
+ * The Paxos acceptor of the log. It accepts nothing in a ballot lower than one that it has
+ * promised, and reports what it has accepted with each promise. It persists promises and votes
+ * before it sends them.
  *
- * <p>A proposer that has the promises of a majority therefore knows: whatever was chosen in a lower
- * ballot, somebody in this majority has told me of it, and nothing more will be. It proposes the
- * entry accepted in the highest ballot it was told of, and so never contradicts what was chosen
- * (Lamport, "Paxos Made Simple", 2001, §2.2).
+ * <p>A proposer with promises from a majority has therefore been told of anything chosen in a lower
+ * ballot, and knows that nothing else will be chosen there. It proposes the entry of the highest
+ * ballot reported, and so never contradicts a chosen entry (Lamport, "Paxos Made Simple", 2001,
+ * §2.2).
  */
 final class Acceptor {
 

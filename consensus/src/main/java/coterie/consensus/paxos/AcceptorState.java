@@ -6,10 +6,10 @@ import coterie.consensus.member.Votes;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an acceptor keeps on its disk.
+ * The durable state of an acceptor.
  *
  * @param promised the highest ballot that was promised
- * @param accepted the vote in the slot after the last one learned, if it was cast
+ * @param accepted the vote in the first slot not yet learned, or null
  */
 public record AcceptorState(Ballot promised, @Nullable Vote accepted) implements Votes {
     private static final AcceptorState FRESH = new AcceptorState(Ballot.NONE, null);

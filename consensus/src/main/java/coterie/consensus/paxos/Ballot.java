@@ -3,9 +3,9 @@ package coterie.consensus.paxos;
 import coterie.ring.NodeId;
 
 /**
- * The number of an attempt to get something chosen. No two nodes ever use the same one, since it
- * holds its proposer's name, and no node uses one twice for different ends, since it promises each
- * to itself, durably, before it tells anybody.
+ * A Paxos ballot (proposal number) of the log. Ballots are unique across nodes, because each
+ * contains its proposer's id. A node never reuses a ballot for a different purpose, because it
+ * durably promises the ballot to itself before sending it.
  *
  * @param round 1 or more, or 0 in {@link #NONE}
  * @param node the proposer

@@ -6,12 +6,12 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rounds in which a leader makes sure that it still leads: it asks the voters whether they have
- * promised a higher ballot. Once a majority has said no, nothing can have been chosen in a higher
- * one before the round began, since that takes the promises of a majority, too.
+ * The heartbeat rounds in which a leader confirms its leadership, by asking the voters whether they
+ * have promised a higher ballot. If a majority has not, nothing was chosen in a higher ballot
+ * before the round began, because that also requires promises from a majority.
  *
- * <p>A round that is asked for while another is under way begins when that one ends; so any number
- * of requests costs two.
+ * <p>A round that is requested while another is in progress starts when that one ends. Any number
+ * of concurrent requests therefore costs two rounds.
  */
 final class Confirmation {
 

@@ -8,8 +8,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Which of a slot's voters have answered, each under the incarnation that counts. Any two
- * majorities of the same voters have an acceptor in common; all of Paxos rests on that.
+ * Counts the responses of a slot's voters towards a majority, accepting only admitted incarnations.
+ * Paxos relies on any two majorities of the same voters having an acceptor in common.
  */
 final class Majority {
 

@@ -22,9 +22,9 @@ import coterie.consensus.paxos.PaxosMessage.Unadmitted;
 import coterie.ring.NodeId;
 
 /**
- * Multi-Paxos (Lamport, "Paxos Made Simple", 2001) with one entry in flight at a time. It gives
- * each message to its proposer or its acceptor, unless it should not have been sent: then it is
- * counted, and changes nothing.
+ * Multi-Paxos (Lamport, "Paxos Made Simple", 2001) with one entry in flight at a time. It
+ * dispatches each message to its proposer or its acceptor. An invalid message is counted and
+ * ignored.
  */
 public final class Paxos implements Voter {
     private final Seat seat;

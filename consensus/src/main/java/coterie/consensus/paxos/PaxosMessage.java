@@ -7,10 +7,10 @@ import coterie.consensus.LogSlot;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What proposers and acceptors say to each other.
+ * The messages between Paxos proposers and acceptors.
  *
- * <p>The names are those of Lamport, "Paxos Made Simple" (2001), §2.2: prepare and promise are
- * phase 1, accept and accepted phase 2.
+ * <p>The names follow Lamport, "Paxos Made Simple" (2001), §2.2: prepare and promise are phase 1,
+ * and accept and accepted are phase 2.
  */
 public sealed interface PaxosMessage extends LogMessage {
 
@@ -19,7 +19,7 @@ public sealed interface PaxosMessage extends LogMessage {
         return this instanceof Question;
     }
 
-    /** What a proposer asks the voters; its ballot bears its name. */
+    /** A request from a proposer to the voters. Its ballot identifies the proposer. */
     sealed interface Question extends PaxosMessage {
         /** The first slot that the proposer has not learned. */
         LogSlot slot();
@@ -28,7 +28,7 @@ public sealed interface PaxosMessage extends LogMessage {
         Ballot ballot();
     }
 
-    /** What a voter answers a proposer. */
+    /** A voter's response to a proposer. */
     sealed interface Answer extends PaxosMessage {
         /** That of the question. */
         LogSlot slot();
@@ -37,7 +37,7 @@ public sealed interface PaxosMessage extends LogMessage {
         Ballot ballot();
     }
 
-    /** An answer that counts towards a majority. */
+    /** A response that counts towards a majority. */
     sealed interface CountedAnswer extends Answer {
         /** That of the acceptor. */
         long incarnation();
@@ -47,7 +47,7 @@ public sealed interface PaxosMessage extends LogMessage {
     record Prepare(Generation generation, LogSlot slot, Ballot ballot) implements Question {}
 
     /**
-     * It is promised, and on disk.
+     * The durable promise in response to {@link Prepare}.
      *
      * @param accepted what the acceptor has accepted in this slot, if anything
      */
@@ -63,35 +63,37 @@ public sealed interface PaxosMessage extends LogMessage {
     record Accept(Generation generation, LogSlot slot, Ballot ballot, Entry entry)
             implements Question {}
 
-    /** It is accepted, and on disk. */
+    /** The entry has been durably accepted. */
     record Accepted(Generation generation, LogSlot slot, Ballot ballot, long incarnation)
             implements CountedAnswer {}
 
-    /** Do you still hold to this ballot? Sent by who leads, every now and then. */
+    /**
+     * The leader's periodic heartbeat, which asks whether its ballot is still the highest promised.
+     */
     record Confirm(Generation generation, LogSlot slot, Ballot ballot, long round)
             implements Question {}
 
     /**
      * The acceptor has promised nothing above this ballot.
      *
-     * @param round that of the question
+     * @param round the round of the request
      */
     record Confirmed(
             Generation generation, LogSlot slot, Ballot ballot, long incarnation, long round)
             implements CountedAnswer {}
 
     /**
-     * The ballot is too low.
+     * Rejects a ballot that is too low.
      *
-     * @param promised the one that stands in its way
+     * @param promised the higher ballot that the acceptor has promised
      */
     record Refuse(Generation generation, LogSlot slot, Ballot ballot, Ballot promised)
             implements Answer {}
 
     /**
-     * The voter may not vote: its acceptor is not the one that was admitted.
+     * The voter may not vote, because its incarnation has not been admitted.
      *
-     * @param incarnation the one to admit
+     * @param incarnation the incarnation to admit
      */
     record Unadmitted(Generation generation, LogSlot slot, Ballot ballot, long incarnation)
             implements Answer {}

@@ -29,12 +29,12 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gets entries chosen, one at a time.
+ * The Paxos proposer of the log, which gets entries chosen one at a time.
  *
- * <p>It prepares a ballot once, with the promises of a majority of the voters, and then leads: each
- * entry takes one question to the voters ("Paxos Made Simple", §3). It prepares again when the
- * voters have changed, with the same ballot, since a majority of the old ones need not be one of
- * the new; and with a higher ballot when it has lost the lead.
+ * <p>It prepares a ballot once, and leads when a majority of the voters has promised it. Each entry
+ * then takes one round trip ("Paxos Made Simple", §3). When the voters change, it prepares the same
+ * ballot again, because a majority of the old voters need not be a majority of the new ones. After
+ * losing leadership, it prepares a higher ballot.
  */
 final class Proposer {
 

@@ -20,13 +20,13 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A new generation of the log, when most voters are gone for good.
+ * Forces a new generation of the log after most voters have been permanently lost.
  *
- * <p>Nothing can be chosen then, and no rule can find out for sure what was: the survivors are a
- * minority. The new generation takes what they have, the longest log among them and the vote after
- * it in the highest ballot, which may have been chosen; and it decrees, since nobody can vote, who
- * the voters are. An entry that only the dead had learned is lost, which is why an operator has to
- * ask for this. The number of the generation keeps those dead that come back from having a say.
+ * <p>The survivors are a minority, so they can neither choose entries nor determine for certain
+ * what was chosen. The new generation takes the longest log among them, plus the vote with the
+ * highest ballot in the next slot, which may have been chosen. It appoints the new voters without a
+ * vote. An entry that only the lost nodes had learned is lost, so an operator must request the
+ * recovery. The generation number fences off lost nodes that return.
  */
 public final class Recovery {
 

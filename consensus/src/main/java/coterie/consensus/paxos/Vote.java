@@ -4,7 +4,7 @@ import coterie.consensus.Entry;
 import coterie.consensus.LogSlot;
 
 /**
- * What an acceptor has accepted: this entry for this slot, in this ballot. Chosen is what a
- * majority of the slot's voters has accepted in the same ballot.
+ * An entry that an acceptor has accepted, with its slot and ballot. An entry is chosen once a
+ * majority of the slot's voters has accepted it in the same ballot.
  */
 public record Vote(LogSlot slot, Ballot ballot, Entry entry) {}

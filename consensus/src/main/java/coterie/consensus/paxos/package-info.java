@@ -1,12 +1,13 @@
 /**
- * Multi-Paxos: how the members agree on the log.
+ * Multi-Paxos, the consensus protocol of the replicated log.
  *
- * <p>In reading order: {@link coterie.consensus.paxos.Ballot}, {@link
- * coterie.consensus.paxos.PaxosMessage}, {@code Acceptor}, {@code Proposer}, {@link
- * coterie.consensus.paxos.Paxos}. How it works is told in {@code docs/internals/consensus.md}.
+ * <p>Reading order: {@link coterie.consensus.paxos.Ballot}, {@link
+ * coterie.consensus.paxos.PaxosMessage}, {@link coterie.consensus.paxos.Acceptor}, {@link
+ * coterie.consensus.paxos.Proposer}, {@link coterie.consensus.paxos.Paxos}. {@code
+ * docs/internals/consensus.md} describes the design.
  *
- * <p>Pure: it is told the time and given randomness, and returns what is to be stored and sent. It
- * knows nothing of what the log is about, of disks, of the network, or of who can be reached.
+ * <p>The code is pure: it receives the time and a source of randomness, and returns what to persist
+ * and send. It is independent of the log's contents, disks, the network and failure detection.
  */
 @NullMarked
 package coterie.consensus.paxos;
