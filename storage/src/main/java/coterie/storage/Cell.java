@@ -1,14 +1,17 @@
 package coterie.storage;
 
-/** What stands in a cell: bytes of which the store knows nothing. */
+/**
+ * The result of reading a cell: a checksummed value, stored per key or per partition, that is
+ * opaque to the storage engine.
+ */
 public sealed interface Cell {
 
-    /** Nothing does. */
+    /** The cell does not exist. */
     enum Missing implements Cell {
         MISSING
     }
 
-    /** There was something, and its checksum is wrong. It is sound again once it is overwritten. */
+    /** The cell failed its checksum. Overwriting it repairs it. */
     enum Damaged implements Cell {
         DAMAGED
     }

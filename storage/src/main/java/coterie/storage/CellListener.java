@@ -3,10 +3,10 @@ package coterie.storage;
 import java.util.function.Consumer;
 
 /**
- * Hears how an update of cells ended, once. Called on the mailbox of the shard, never from inside
- * {@link StorageEngine#change}.
+ * A callback that receives the outcome of a cell update exactly once. It runs on the shard's
+ * mailbox, never inside {@link StorageEngine#change}.
  *
- * @param <A> what the update returns
+ * @param <A> the update's result type
  */
 public interface CellListener<A> {
 

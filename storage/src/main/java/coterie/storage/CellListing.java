@@ -3,11 +3,11 @@ package coterie.storage;
 import coterie.ring.Key;
 
 /**
- * One bounded step through the listed, synced cells of a bucket in one partition, in the byte order
- * of their keys.
+ * A request for one page of the listed, synced cells of a bucket in one partition, in the byte
+ * order of their keys.
  *
- * @param keys which ones
- * @param maxBytes after which the step ends
+ * @param keys the keys to list
+ * @param maxBytes the size at which the page ends
  */
 public record CellListing(Listing keys, long maxBytes) implements TableScan<CellListing.Result> {
 

@@ -1,6 +1,6 @@
 package coterie.storage;
 
-/** Hears what a key's cell and its partition's own held in the same moment. */
+/** A callback that receives a key's cell and its partition's cell, read atomically. */
 @FunctionalInterface
 public interface CellReader {
 

@@ -5,12 +5,12 @@ import coterie.ring.PartitionId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One bounded step through the synced cells of a partition's keys, in {@link Scan#ORDER}.
+ * A request for one page of the synced cells of a partition's keys, in {@link Scan#ORDER}.
  *
- * @param partition whose cells
- * @param after the key at which the last step ended, or null to begin
- * @param maxCells the most cells of one step, at least 1
- * @param maxBytes after which the step ends
+ * @param partition the partition to scan
+ * @param after the key at which the previous page ended, or null for the first page
+ * @param maxCells the maximum number of cells, at least 1
+ * @param maxBytes the size at which the page ends
  */
 public record CellScan(PartitionId partition, @Nullable Key after, int maxCells, long maxBytes)
         implements TableScan<Page<CellScan.Entry, Key>> {

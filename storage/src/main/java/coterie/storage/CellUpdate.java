@@ -3,10 +3,10 @@ package coterie.storage;
 import java.util.function.Function;
 
 /**
- * A change of the cells of one partition. It is a pure function of what they hold, since it may be
- * applied again.
+ * A read-modify-write operation on the cells of one partition. It must be a pure function of their
+ * contents, because it may be applied again.
  *
- * @param <A> what it returns, for whoever asked
+ * @param <A> the result type
  */
 public interface CellUpdate<A> {
 

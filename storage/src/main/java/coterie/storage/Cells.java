@@ -3,10 +3,10 @@ package coterie.storage;
 import coterie.ring.Key;
 
 /**
- * The cells of one partition, as one update sees and changes them: with all that was changed
- * before, whether or not it is synced.
+ * A mutable view of one partition's cells during an update. It includes all earlier changes,
+ * whether or not they are synced.
  *
- * <p>Whoever names a key of another partition gets an {@link IllegalArgumentException}.
+ * <p>A key of another partition causes an {@link IllegalArgumentException}.
  */
 public interface Cells {
 

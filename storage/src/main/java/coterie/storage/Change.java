@@ -2,62 +2,62 @@ package coterie.storage;
 
 import coterie.storage.version.CausalContext;
 
-/** What an {@link Update} decides about the record. */
+/** The result of applying an {@link Update} to a record. */
 public sealed interface Change {
 
     /**
-     * The record is to be stored.
+     * Stores the record.
      *
-     * @param answer the context for the client that asked, which covers nothing that it has not
+     * @param answer the context to return to the client, which covers only what that client has
      *     seen
      */
     record Store(StoredRecord record, CausalContext answer) implements Change {}
 
     /**
-     * The record holds all of it already. Nothing is written, and what is held may still wait for
-     * its sync.
+     * The record already contains the update, so nothing is written. The record may not be synced
+     * yet.
      */
     record Keep(StoredRecord record) implements Change {}
 
-    /** Nothing stands in the slot any more, or nothing stood there before. */
+    /** The slot is now empty, or already was. */
     enum Remove implements Change {
         REMOVE
     }
 
-    /** What is held is not what the update was meant for. Nothing is written. */
+    /** The stored version is not the one that the update expected. Nothing is written. */
     enum Differs implements Change {
         DIFFERS
     }
 
     /**
-     * A hint that does not count found no room within its target's bound. What was kept before
-     * stays as it was, and an {@link Owed} is noted in the same transaction.
+     * A hint that does not count towards W exceeded its target's size limit. Any earlier hint is
+     * unchanged, and the same transaction records a pending repair ({@link Owed}).
      */
     enum Dropped implements Change {
         DROPPED
     }
 
-    /** Nothing may be written, and nothing was. */
+    /** The update was rejected, and nothing was written. */
     sealed interface Refuse extends Change {}
 
     /**
-     * The write would leave more siblings than a key may have.
+     * The write would exceed the limit on a key's siblings.
      *
-     * @param limit the most siblings of a key
+     * @param limit the maximum number of siblings
      */
     record TooManySiblings(int limit) implements Refuse {}
 
     /**
-     * The write would leave siblings of more bytes than a key may have.
+     * The write would exceed the limit on the size of a key's siblings.
      *
-     * @param limitBytes the most bytes of all siblings of a key together
+     * @param limitBytes the maximum total size of the siblings
      */
     record SiblingsTooLarge(long limitBytes) implements Refuse {}
 
     /**
-     * The client's context claims a dot of this shard which the shard never issued.
+     * The client's context contains a dot of this shard that the shard never issued.
      *
-     * @param lastIssued the last dot's counter of the shard
+     * @param lastIssued the counter of the shard's last dot
      */
     record UnknownDots(long lastIssued) implements Refuse {}
 }

@@ -4,15 +4,15 @@ import coterie.storage.version.CausalContext;
 import coterie.storage.version.Siblings;
 
 /**
- * Forgets what nothing can bring back any more: a replica's own record, whole, if it is still the
- * version that is meant and holds nothing but tombstones; or of any record a part of its context,
- * as far as that is still idle ({@link Siblings#idle}). A record that is made anew in the place of
- * one that went has no birth yet, so its next dot starts a new actor. Whether the replica
- * <em>may</em> forget is the asker's to prove.
+ * An update that purges a tombstone record, or prunes a record's context. It removes a replica's
+ * record if the record still has the expected version and contains only tombstones. Alternatively,
+ * it removes the given context entries that are still idle ({@link Siblings#idle}).
  *
- * @param expected the version that all primaries agreed to drop; of a record that stays, any
- * @param idle what is to go from the context of a record that stays, or nothing where the record
- *     goes whole
+ * <p>A record that is later recreated has no birth yet, so its next dot starts a new actor. The
+ * caller must prove that nothing can bring the purged data back.
+ *
+ * @param expected the version that all primaries agreed to purge; any version when pruning
+ * @param idle the entries to prune from the context, or empty to purge the whole record
  */
 public record Collect(Expected expected, CausalContext idle) implements Update {
 

@@ -10,21 +10,21 @@ import coterie.storage.version.Value;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's write or delete at the replica that coordinates it: takes a fresh dot, supersedes what
- * the client has seen.
+ * An update that applies a client's write or delete at the coordinating replica. It issues a new
+ * dot, and supersedes the siblings that the client has seen.
  *
- * @param seen the context that the client sent, or null for none: a delete then covers all that
- *     this replica holds, and a write covers tombstones where nothing else is held, for whoever
- *     creates a key again means to
- * @param value what to store
- * @param writtenAtMillis the coordinator's clock; where the last write wins, the least time that
- *     the write may get, see {@link HybridClock}
+ * @param seen the client's context, or null. Without a context, a delete covers everything on this
+ *     replica, and a write covers the tombstones if there is nothing else, because the client
+ *     intends to recreate the key
+ * @param value the value to store
+ * @param writtenAtMillis the coordinator's clock; with last-write-wins, the minimum timestamp of
+ *     the write (see {@link HybridClock})
  * @param copies the request's N
- * @param limits beyond which the write is refused
- * @param lastWriteWins whether it supersedes all that this replica holds, seen or not, with a time
- *     above all of theirs
- * @param forgotten what all replicas have forgotten of the key's context, and this client may still
- *     bring; it is passed over, unless the record has it again
+ * @param limits the limits beyond which the write is rejected
+ * @param lastWriteWins whether the write supersedes all siblings on this replica, seen or not, and
+ *     gets a later timestamp than all of them
+ * @param forgotten the context entries that all replicas have pruned but that the client may still
+ *     send; they are ignored unless the record contains them again
  */
 public record CoordinatedWrite(
         @Nullable CausalContext seen,

@@ -1,10 +1,11 @@
 package coterie.storage;
 
 /**
- * The hint's target has it durably: it is removed if it is still what was sent. Where it has
- * changed since, it stays, and goes out again. A damaged one is removed, and an {@link Owed} noted.
+ * An update that removes a hint after its target has durably stored it. A hint that has changed
+ * since it was sent is kept and sent again. A corrupt hint is removed, and a pending repair ({@link
+ * Owed}) is recorded.
  *
- * @param expected what was sent
+ * @param expected the version that was sent
  */
 public record Delivered(Expected expected) implements Update {
 

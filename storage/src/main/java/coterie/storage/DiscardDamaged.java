@@ -1,12 +1,12 @@
 package coterie.storage;
 
 /**
- * The hint that stands under this order number could not be read: if it still cannot, it is removed
- * and an {@link Owed} noted, so that comparisons bring its target what it was to bring. Where only
- * its row in the order of hints is damaged, that is written anew. Engines ask it of themselves when
- * they meet one.
+ * An update that removes a hint if it is still unreadable. It records a pending repair ({@link
+ * Owed}), so that anti-entropy repair delivers the data instead. If only the hint's row in the
+ * order index is corrupt, that row is rewritten. The engine submits this update itself when it
+ * finds a corrupt hint.
  *
- * @param order its order number
+ * @param order the hint's order number
  */
 public record DiscardDamaged(long order) implements Update {
 

@@ -1,7 +1,7 @@
 package coterie.storage;
 
 /**
- * The one sequence of a storage shard from which all of its dots come. Used only inside a storage
+ * The counter from which a storage shard issues all its dots. It is used only inside a storage
  * transaction.
  */
 public interface DotSource {

@@ -1,14 +1,14 @@
 package coterie.storage;
 
 /**
- * Removes a replica's own record, whole and whatever it holds, if it is still the version that is
- * meant: others hold it now, and this node is no replica of the key any more. A record that is made
- * anew in its place has no birth yet, so its next dot starts a new actor. Whether the others
- * <em>do</em> hold it is the asker's to prove. A damaged record stays, since nobody can tell what
- * it was; and so does one that was made anew in such a one's place and is not verified, by which
- * alone this replica knows that it has forgotten something.
+ * An update that removes a record for which this node is no longer a replica, if the record still
+ * has the expected version. The caller must prove that the new replicas have stored it. A record
+ * that is later recreated has no birth yet, so its next dot starts a new actor.
  *
- * @param expected what all replicas of the key hold
+ * <p>A corrupt record is kept, because its version is unknown. So is an unverified record that
+ * replaced a corrupt one, because it is the only evidence that this replica has lost data.
+ *
+ * @param expected the version that all replicas of the key have stored
  */
 public record Drop(Expected expected) implements Update {
 

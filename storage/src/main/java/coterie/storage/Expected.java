@@ -4,9 +4,10 @@ import coterie.ring.Key;
 import coterie.storage.merkle.VersionDigest;
 
 /**
- * What somebody saw under a key a while ago, and acts upon only if it is still the same.
+ * The precondition of a conditional update: a key must still have the version that was read
+ * earlier.
  *
- * @param digest of the version that was seen
+ * @param digest the digest of that version
  */
 public record Expected(Key key, VersionDigest digest) {
 

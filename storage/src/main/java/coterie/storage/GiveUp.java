@@ -1,11 +1,11 @@
 package coterie.storage;
 
 /**
- * The hint has grown too old: it is removed if it is still what was looked at, and has not counted
- * towards a write's W since. The same object may come once more from a coordinator that counts on
- * it, which changes nothing else.
+ * An update that removes an expired hint, if the hint is unchanged and has not since counted
+ * towards a write's W. The second check is needed because a coordinator may send the same record
+ * again and count it, which changes nothing else.
  *
- * @param expected what was looked at
+ * @param expected the version that was found to be expired
  */
 public record GiveUp(Expected expected) implements Update {
 

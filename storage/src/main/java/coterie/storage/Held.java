@@ -2,7 +2,7 @@ package coterie.storage;
 
 import coterie.storage.version.Siblings;
 
-/** What a replica holds under a key at one moment. */
+/** The result of reading a key's record on a replica: found, missing or corrupt. */
 public sealed interface Held {
 
     /** The siblings in hand, {@link Siblings#NONE} where there is no readable record. */

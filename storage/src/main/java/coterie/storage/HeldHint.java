@@ -1,6 +1,6 @@
 package coterie.storage;
 
-/** What is kept for a node under a key at one moment. */
+/** The result of reading the hint for a target node and key: found, missing or corrupt. */
 public sealed interface HeldHint {
 
     /** The same as an update sees it. */
@@ -37,7 +37,7 @@ public sealed interface HeldHint {
         }
     }
 
-    /** A hint that failed a checksum: what it was to bring is unknown. */
+    /** A hint that failed a checksum, so its contents are unknown. */
     enum Damaged implements HeldHint {
         DAMAGED;
 

@@ -3,14 +3,14 @@ package coterie.storage;
 import coterie.ring.Key;
 
 /**
- * An object that is kept for a node which could not be reached.
+ * A record stored for an unreachable node, for hinted handoff.
  *
- * @param record the object, with the actor under which this node issues dots on the hint
- * @param counted whether it may have counted towards a write's W: then it must not be given up
- *     before a primary holds it
- * @param sinceMillis this node's wall clock when the hint was first written; later writes of the
- *     same hint leave it as it is
- * @param order by which the hints of a target stand in the order of their first writes, at least 1
+ * @param record the record, with the actor under which this node issues dots on the hint
+ * @param counted whether the hint may have counted towards a write's W; if so, it must not expire
+ *     before a primary has stored it
+ * @param sinceMillis this node's wall clock when the hint was first written; later writes do not
+ *     change it
+ * @param order the number that sorts a target's hints by their first write, at least 1
  */
 public record Hint(StoredRecord record, boolean counted, long sinceMillis, long order) {
 

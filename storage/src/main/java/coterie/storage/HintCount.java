@@ -3,11 +3,11 @@ package coterie.storage;
 import coterie.ring.NodeId;
 
 /**
- * How many hints a shard keeps for a node.
+ * The number, size and age of the hints that a shard stores for one node.
  *
  * @param target the node
- * @param hints how many, at least 1
- * @param bytes what they weigh, {@link Hint#weightBytes} each
- * @param oldestSinceMillis since when the oldest is kept, by this node's wall clock
+ * @param hints the number of hints, at least 1
+ * @param bytes the sum of their {@link Hint#weightBytes}
+ * @param oldestSinceMillis this node's wall clock when the oldest hint was first written
  */
 public record HintCount(NodeId target, long hints, long bytes, long oldestSinceMillis) {}

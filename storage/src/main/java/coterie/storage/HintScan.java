@@ -4,13 +4,13 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 
 /**
- * One bounded step through the hints of a target, oldest first. It shows what is durable alone, and
- * skips hints that are damaged (the engine puts an {@link Owed} in the place of each).
+ * A request for one page of a target's durable hints, oldest first. The scan skips corrupt hints,
+ * and the engine replaces each of them with a pending repair ({@link Owed}).
  *
- * @param target whose hints
- * @param afterOrder the order number at which the last step ended, or 0 to begin
- * @param maxHints the most hints of one step, at least 1
- * @param maxBytes after which the step ends
+ * @param target the node for which the hints are stored
+ * @param afterOrder the order number at which the previous page ended, or 0 for the first page
+ * @param maxHints the maximum number of hints, at least 1
+ * @param maxBytes the size at which the page ends
  */
 public record HintScan(NodeId target, long afterOrder, int maxHints, long maxBytes)
         implements TableScan<Page<HintScan.Entry, Long>> {

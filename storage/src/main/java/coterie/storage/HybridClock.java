@@ -3,11 +3,11 @@ package coterie.storage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The times of one shard's writes where the last write wins: a wall clock that never goes back
- * behind what it has said, nor behind what a client has seen (Kulkarni et al., "Logical Physical
- * Clocks", OPODIS 2014).
+ * The hybrid logical clock that timestamps a shard's last-write-wins writes. It follows the wall
+ * clock, but never falls behind a timestamp that it has issued or that the client has seen
+ * (Kulkarni et al., "Logical Physical Clocks", OPODIS 2014).
  *
- * <p>A pure state machine: the wall clock's reading is given to it.
+ * <p>It is a pure state machine: the caller supplies the wall-clock time.
  */
 // Why a write's time is above those of all that it follows
 //

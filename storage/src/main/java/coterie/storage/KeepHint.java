@@ -1,13 +1,13 @@
 package coterie.storage;
 
 /**
- * An object to be kept for another node, brought together with what is kept for it already.
+ * An update that stores a hint for another node, merging it with any existing hint for the key.
  *
- * <p>Beyond the bound of its target a hint that counts is rejected as {@link
- * UpdateOutcome.Cause#FULL}. One that does not count is dropped, {@link Change.Dropped} says so,
- * and the same transaction notes an {@link Owed}.
+ * <p>If the target's size limit is exceeded, a hint that counts towards W is rejected with {@link
+ * UpdateOutcome.Cause#FULL}. Any other hint is dropped with {@link Change.Dropped}, and the same
+ * transaction records a pending repair ({@link Owed}).
  *
- * @param record the object
+ * @param record the record to store
  * @param counted whether the acknowledgement counts towards a write's W
  */
 public record KeepHint(SharedRecord record, boolean counted) implements Update {

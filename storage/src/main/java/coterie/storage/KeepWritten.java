@@ -5,10 +5,10 @@ import coterie.storage.version.Value;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps for another node what a write stores that stands before this in the same commit. Such a
- * hint does not count towards a W.
+ * An update that stores the result of the preceding write in the same commit as a hint for another
+ * node. The hint does not count towards W.
  *
- * @param value what is written, and will be kept besides
+ * @param value the value of that write
  */
 public record KeepWritten(Value value) implements Update {
 

@@ -5,17 +5,17 @@ import coterie.storage.version.Siblings;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One bounded step through the live keys of a bucket in one partition, in unsigned byte order. The
+ * A request for one page of the live keys of a bucket in one partition, in unsigned byte order. The
  * keys of corrupt records count as live, because they may be.
  *
  * @param partition the partition
  * @param bucket the bucket
- * @param prefix with which the keys begin, empty for all
+ * @param prefix the key prefix, or empty for all keys
  * @param after the key after which to begin, or null
- * @param limit the most keys of one step, at least 1; a step also ends after a bounded number of
+ * @param limit the maximum number of keys, at least 1; a page also ends after a bounded number of
  *     deleted keys
- * @param lastWriteWins whether a key is deleted already where its last write was a delete, though a
- *     live value stands beside it
+ * @param lastWriteWins whether a key counts as deleted if its last write was a delete, even if it
+ *     has a live sibling
  */
 @SuppressWarnings("ArrayRecordComponent") // a request, compared by nobody
 public record Listing(

@@ -1,6 +1,9 @@
 package coterie.storage;
 
-/** The one thread, or the one place in virtual time, where a shard's roles run. */
+/**
+ * The single-threaded executor on which a shard's roles run: a real thread, or its equivalent in
+ * virtual time.
+ */
 @FunctionalInterface
 public interface Mailbox {
 

@@ -5,12 +5,12 @@ import coterie.storage.version.Siblings;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Another replica's record, brought together with what is held here. Never refused for the limits
- * of a key, since it only brings together what was already accepted.
+ * An update that merges another replica's record into the local one. Sibling limits never reject
+ * it, because it combines only writes that were already accepted.
  *
- * @param record what the other side knows
- * @param complete whether it holds all that every other primary holds, which makes a record
- *     verified again
+ * @param record the other replica's record
+ * @param complete whether the record includes everything that every other primary has, which makes
+ *     the local record verified again
  */
 public record Merge(SharedRecord record, boolean complete) implements Update {
 

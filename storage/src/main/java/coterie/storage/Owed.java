@@ -5,16 +5,16 @@ import coterie.ring.PartitionId;
 import java.util.Comparator;
 
 /**
- * A durable note that two replicas may differ in a partition, and that only a comparison of all
- * they hold can tell.
+ * A durable marker that a partition needs anti-entropy repair with a peer. The two replicas may
+ * differ, and only a full comparison can tell.
  *
- * @param partition where
- * @param peer with whom it is to be compared
- * @param reason why
+ * @param partition the partition to repair
+ * @param peer the replica to compare with
+ * @param reason why the repair is needed
  */
 public record Owed(PartitionId partition, NodeId peer, Reason reason) implements Comparable<Owed> {
 
-    /** Why a comparison is owed. The order is that of the disk. */
+    /** The reason why a repair is pending. The constants are in their on-disk order. */
     public enum Reason {
         /** The peer may lack something for which this shard kept no hint, or lost it. */
         MISSED_HINT,

@@ -2,29 +2,29 @@ package coterie.storage;
 
 import java.util.List;
 
-/** A change of what a shard's store knows to be owed. */
+/** A change to a shard's pending repairs. */
 public sealed interface OwedChange {
 
-    /** It is owed, from this commit on. */
+    /** Marks a repair as pending from this commit on. */
     record Note(Owed owed) implements OwedChange {}
 
     /**
-     * It has been made good by a comparison of the shard as it was after a commit. What was noted
-     * anew by a later commit stays owed.
+     * Clears a pending repair after a comparison of the shard as of a given commit. The repair
+     * stays pending if a later commit marked it again.
      *
      * @param asOfCommit the number of that commit
      */
     record Settle(Owed owed, long asOfCommit) implements OwedChange {}
 
     /**
-     * All that follows from having started empty is noted, and the shard no longer counts as
-     * started empty: both in one commit, so that a crash forgets neither.
+     * Records the repairs that an empty start requires, and clears the shard's started-empty flag.
+     * Both happen in one commit, so that a crash cannot separate them.
      */
     record AcknowledgeStart(List<Owed> owed) implements OwedChange {}
 
     /**
-     * The shard has forgotten something, since others remember a later state of it: it goes on
-     * under a new incarnation, and counts as started empty until that is acknowledged.
+     * Records that the shard has lost data, because peers remember a later state of it. The shard
+     * takes a new incarnation, and counts as started empty until that is acknowledged.
      */
     record Forgot() implements OwedChange {}
 }

@@ -4,11 +4,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of one bounded step through a table.
+ * One page of a table scan.
  *
- * @param resumeAfter where the next step begins, or null at the end. It lies after the last entry
- *     if the step skipped rows there
- * @param <E> an entry
- * @param <C> a position in the table
+ * @param resumeAfter the position after which the next page begins, or null at the end. It is
+ *     beyond the last entry if the scan skipped rows there
+ * @param <E> the entry type
+ * @param <C> the type of a position in the table
  */
 public record Page<E, C>(List<E> entries, @Nullable C resumeAfter) {}

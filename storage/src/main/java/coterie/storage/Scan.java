@@ -7,13 +7,13 @@ import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One bounded step through a partition's records, in {@link #ORDER}.
+ * A request for one page of a partition's records, in {@link #ORDER}.
  *
- * @param partition whose records
- * @param range only the records whose key hashes lie in it, or null for all of the partition
- * @param after the key at which the last step ended, or null to begin
- * @param maxRecords the most records of one step, at least 1
- * @param maxBytes after which the step ends
+ * @param partition the partition to scan
+ * @param range the key hashes to include, or null for the whole partition
+ * @param after the key at which the previous page ended, or null for the first page
+ * @param maxRecords the maximum number of records, at least 1
+ * @param maxBytes the size at which the page ends
  */
 public record Scan(
         PartitionId partition,

@@ -3,9 +3,9 @@ package coterie.storage;
 import coterie.ring.PartitionId;
 
 /**
- * Which of a node's shards has a partition. Each node may have another number of them.
+ * Maps partitions to a node's shards. The number of shards may differ between nodes.
  *
- * @param shards from 1 to {@link #MAX_SHARDS}, fixed when the data folder is made
+ * @param shards 1 to {@link #MAX_SHARDS}, fixed when the data directory is created
  */
 public record ShardMap(int shards) {
 

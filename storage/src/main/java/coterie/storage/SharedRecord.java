@@ -8,11 +8,10 @@ import coterie.storage.version.Siblings;
 import java.util.zip.CRC32C;
 
 /**
- * What replicas tell each other of a key, wherever it travels: the part of a {@link StoredRecord}
- * that is the same for all.
+ * The part of a {@link StoredRecord} that replicas exchange, without the replica-local fields.
  *
- * @param siblings the object itself; {@link Siblings#NONE} where there is no record
- * @param copies the largest N that a write of the key asked for; 0 where there is no record
+ * @param siblings the key's siblings, or {@link Siblings#NONE} if there is no record
+ * @param copies the largest N that any write of the key requested, or 0 if there is no record
  */
 public record SharedRecord(Siblings siblings, int copies) {
 

@@ -1,11 +1,11 @@
 package coterie.storage;
 
 /**
- * How much a client may pile up under one key. A write that raises neither number nor size is never
- * refused, so that a key can always be resolved.
+ * The limits on the number and total size of a key's siblings. A write that increases neither is
+ * never rejected, so a conflict can always be resolved.
  *
- * @param count the most siblings
- * @param bytes the most bytes of all siblings together
+ * @param count the maximum number of siblings
+ * @param bytes the maximum total size of the siblings
  */
 public record SiblingLimits(int count, long bytes) {
 

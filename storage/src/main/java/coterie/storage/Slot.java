@@ -3,7 +3,10 @@ package coterie.storage;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 
-/** Where in a shard's store an object stands. */
+/**
+ * The address of a record in a shard's store: either the node's own replica of a key, or a hint for
+ * another node.
+ */
 public sealed interface Slot {
 
     /** The object's key. */
@@ -12,7 +15,7 @@ public sealed interface Slot {
     /** Whether an update can be meant for it. */
     boolean takes(Update update);
 
-    /** What this node holds as a replica of the key. */
+    /** This node's own replica of the key. */
     record Own(Key key) implements Slot {
         @Override
         public boolean takes(Update update) {
@@ -30,9 +33,9 @@ public sealed interface Slot {
     }
 
     /**
-     * What this node keeps for another one.
+     * A hint that this node stores for another node.
      *
-     * @param target to whom it is to be brought
+     * @param target the node to deliver the hint to
      */
     record Hint(NodeId target, Key key) implements Slot {
         @Override

@@ -1,9 +1,9 @@
 package coterie.storage;
 
 /**
- * One change of a commit: what is to become of one slot.
+ * One update within a commit, with the slot that it applies to.
  *
- * @param listener hears of this step; what refuses one step of a commit refuses them all
+ * @param listener receives this step's outcome; if one step of a commit is rejected, all are
  */
 public record Step(Slot slot, Update update, UpdateListener listener) {
 

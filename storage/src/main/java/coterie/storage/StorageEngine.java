@@ -11,15 +11,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store of one shard: records by key, changed one transaction at a time, in the order in which
- * updates came.
+ * The storage interface of one shard. It stores records by key, and applies updates one transaction
+ * at a time, in arrival order.
  *
- * <p>Every consumer and listener is called on the shard's {@link Mailbox}, the one place where the
- * shard's roles run; a read may also be answered before {@link #read} returns. The engine is called
- * from there, too.
+ * <p>The engine is called on the shard's {@link Mailbox}, and invokes every consumer and listener
+ * there. A read may also complete before {@link #read} returns.
  *
- * <p>Whoever asks for a page, or about the trees, is answered in any case: with null where too much
- * waits already, or the shard has stopped, and may ask again later.
+ * <p>Scans and Merkle tree queries always complete. They return null if too many are queued or the
+ * shard has stopped, and the caller may retry later.
  */
 public interface StorageEngine {
 

@@ -1,22 +1,22 @@
 package coterie.storage;
 
 /**
- * What a shard's store holds and has done since it was opened.
+ * The size of a shard's store, and its counters since it was opened.
  *
- * @param keys records, tombstones among them
+ * @param keys records, including tombstones
  * @param usedBytes bytes of pages in use
- * @param mapBytes the size of the map (for memory, what is held)
+ * @param mapBytes the size of the memory map
  * @param reads reads served
  * @param updates updates made durable
  * @param commits transactions committed
  * @param damagedRecords records found with a wrong checksum
- * @param divergedUpdates merges rejected since they contradicted what is held: damage that somebody
- *     must look into
- * @param queuedUpdates updates that wait for the writer now
- * @param hints hints kept for other nodes
- * @param hintBytes what they weigh, {@link Hint#weightBytes} each
- * @param full whether writes are refused because the disk or the map is full
- * @param stopped whether it serves nothing any more, since its disk has failed
+ * @param divergedUpdates merges rejected because they contradicted the stored record, which
+ *     indicates corruption that must be investigated
+ * @param queuedUpdates updates currently queued for the writer
+ * @param hints hints stored for other nodes
+ * @param hintBytes the sum of their {@link Hint#weightBytes}
+ * @param full whether writes are rejected because the disk or the map is full
+ * @param stopped whether the shard has stopped serving because its disk failed
  */
 public record StorageStatistics(
         long keys,

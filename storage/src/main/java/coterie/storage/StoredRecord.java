@@ -5,16 +5,15 @@ import coterie.storage.version.Siblings;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one replica stores under a key.
+ * The record that one replica stores for a key.
  *
- * @param siblings the object itself, the part that replicas exchange
- * @param copies the largest N that a write of the key asked for, 1 to 9, so that repair keeps that
- *     many copies
- * @param actor under which this replica issues the record's next dot, or null while it has issued
- *     none; it is good for one incarnation only and never leaves the replica
- * @param verified false for a record that was made anew where one had failed its checksum, until a
- *     merge has brought in all that the other primaries hold; it gives no reply to strict reads
- *     meanwhile
+ * @param siblings the values and context, which replicas exchange
+ * @param copies the largest N that any write of the key requested, 1 to 9, so that repair maintains
+ *     that many copies
+ * @param actor the actor under which this replica issues the record's next dot, or null if it has
+ *     issued none; it is valid for one incarnation only and never leaves the replica
+ * @param verified false for a record that replaced a corrupt one, until a merge has added
+ *     everything that the other primaries have; until then it does not count for strict reads
  */
 public record StoredRecord(Siblings siblings, int copies, @Nullable Actor actor, boolean verified) {
 

@@ -1,10 +1,10 @@
 package coterie.storage;
 
 /**
- * A request for one bounded step through a table. A byte limit ends the step only after its first
- * row, so that every step makes progress.
+ * A request for one page of a table. A byte limit ends a page only after its first row, so that
+ * every scan makes progress.
  *
- * @param <P> the result
+ * @param <P> the result type
  */
 public sealed interface TableScan<P>
         permits Scan, CellScan, TombstoneScan, HintScan, Listing, CellListing {}

@@ -6,25 +6,24 @@ import coterie.storage.version.CausalContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One bounded step through the records of a partition of which something is to be forgotten one
- * day, as far as they are durable: those of nothing but tombstones, and those whose contexts have
- * grown long.
+ * A request for one page of a partition's durable purge candidates: records that contain only
+ * tombstones, and records whose contexts have grown long.
  *
- * @param partition whose records
- * @param after the key at which the last step ended, or null to begin
- * @param maxRecords the most records of one step, at least 1
+ * @param partition the partition to scan
+ * @param after the key at which the previous page ended, or null for the first page
+ * @param maxRecords the maximum number of records, at least 1
  */
 public record TombstoneScan(PartitionId partition, @Nullable Key after, int maxRecords)
         implements TableScan<Page<TombstoneScan.Entry, Key>> {
 
     /**
-     * One such record.
+     * One purge candidate.
      *
      * @param key its key
-     * @param commit the number of the shard's commit that stored what is to be forgotten
+     * @param commit the number of the commit that stored the data to purge
      * @param storedAtMillis this node's wall clock at that time
-     * @param idle what had become idle of the context by then, or nothing where the record is to go
-     *     whole
+     * @param idle the context entries that were idle at that time, or empty if the whole record is
+     *     to be purged
      */
     public record Entry(Key key, long commit, long storedAtMillis, CausalContext idle) {}
 }

@@ -1,10 +1,10 @@
 package coterie.storage;
 
 /**
- * Some primary of the key has the hint's object durably: if it is still the same, it no longer
- * counts towards any W, and may be given up at its age.
+ * An update that marks a hint as no longer counting towards any W, because a primary has durably
+ * stored its record. The hint may then expire. The update has no effect if the hint has changed.
  *
- * @param expected what that primary has
+ * @param expected the version that the primary has stored
  */
 public record Uncount(Expected expected) implements Update {
 

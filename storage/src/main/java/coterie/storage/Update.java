@@ -3,10 +3,11 @@ package coterie.storage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A change of one slot, applied inside a storage transaction to whatever is held at that moment.
+ * A read-modify-write operation on one slot, applied to its current contents inside a storage
+ * transaction.
  *
- * <p>A pure function of its arguments, since the engine may have to apply it again where a
- * transaction was aborted before any of its results had been shown.
+ * <p>It must be a pure function of its arguments. The engine may apply it again if a transaction
+ * aborts before any of its results were exposed.
  */
 public sealed interface Update
         permits CoordinatedWrite,

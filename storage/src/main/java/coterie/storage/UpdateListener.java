@@ -1,8 +1,8 @@
 package coterie.storage;
 
 /**
- * Hears of one update. Called on the mailbox of the shard, never from inside {@link
- * StorageEngine#update}.
+ * A callback for the progress and outcome of one update. It runs on the shard's mailbox, never
+ * inside {@link StorageEngine#update}.
  */
 public interface UpdateListener {
 

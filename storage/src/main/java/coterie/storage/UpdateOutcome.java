@@ -1,24 +1,24 @@
 package coterie.storage;
 
-/** How an update ended at this replica. */
+/** The outcome of an update at this replica. */
 public sealed interface UpdateOutcome {
 
-    /** It is on disk, as far as the engine's durability promises. */
+    /** The update is durable, to the degree that the engine's durability setting guarantees. */
     record Durable(Change change) implements UpdateOutcome {}
 
-    /** The update itself decided against writing. Nothing was changed. */
+    /** The update's own rules rejected the write. Nothing changed. */
     record Refused(Change.Refuse reason) implements UpdateOutcome {}
 
-    /** The engine did not take it, and nothing was changed. */
+    /** The engine did not accept the update. Nothing changed. */
     record Rejected(Cause cause) implements UpdateOutcome {}
 
     /**
-     * The commit failed after {@link UpdateListener#merged} had shown the record: it may exist
-     * elsewhere, or here after a restart.
+     * The commit failed after {@link UpdateListener#merged} had exposed the record. The record may
+     * exist on other nodes, or on this node after a restart.
      */
     record Failed(String detail) implements UpdateOutcome {}
 
-    /** Why an update was not taken. */
+    /** The reason why the engine rejected an update. */
     enum Cause {
         /** The queue of the writer is full. */
         OVERLOADED,

@@ -1,12 +1,13 @@
 /**
- * The port through which a replica keeps its records and the hints for other nodes, and the ways in
- * which they change.
+ * The storage API through which a replica stores its records and its hints for other nodes, and the
+ * updates that change them.
  *
- * <p>Read {@link coterie.storage.version.Siblings}, {@link coterie.storage.CoordinatedWrite},
- * {@link coterie.storage.Merge}, {@link coterie.storage.Slot}, {@link coterie.storage.KeepHint},
- * {@link coterie.storage.Owed}, {@link coterie.storage.CellUpdate}, then {@link
- * coterie.storage.StorageEngine}. What stands here knows nothing of LMDB, files, threads or other
- * nodes; the engine behind the port is in {@code core}, and what it stands on in {@code lmdb}.
+ * <p>Reading order: {@link coterie.storage.version.Siblings}, {@link
+ * coterie.storage.CoordinatedWrite}, {@link coterie.storage.Merge}, {@link coterie.storage.Slot},
+ * {@link coterie.storage.KeepHint}, {@link coterie.storage.Owed}, {@link
+ * coterie.storage.CellUpdate}, {@link coterie.storage.StorageEngine}. This package is independent
+ * of LMDB, files, threads and other nodes. The engine is in {@code core}, and its disk and threads
+ * are in {@code lmdb}.
  */
 @NullMarked
 package coterie.storage;

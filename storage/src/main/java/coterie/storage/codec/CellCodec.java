@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * The bytes of a cell, format 1.
+ * Encodes and decodes a cell, in format 1.
  *
  * <pre>
  * u8      format, 1

@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * The bytes of a hint, format 1, and of its row in the order of hints.
+ * Encodes and decodes a hint, in format 1, and its row in the hint order index.
  *
  * <pre>
  * u8      format, 1
@@ -32,10 +32,10 @@ public final class HintCodec {
     private HintCodec() {}
 
     /**
-     * A hint's row in the order of hints.
+     * A hint's row in the order index.
      *
-     * @param sinceMillis as the hint has it
-     * @param weightBytes what the hint weighs
+     * @param sinceMillis when the hint was first written
+     * @param weightBytes the hint's accounted size
      * @param key the hint's key
      */
     public record Row(long sinceMillis, long weightBytes, Key key) {}

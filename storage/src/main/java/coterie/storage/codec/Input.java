@@ -5,8 +5,8 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Reads what {@link Output} wrote, from an array or from mapped memory, and checks every length
- * against what is there before it allocates.
+ * A binary reader for what {@link Output} writes, over an array or mapped memory. It checks every
+ * length against the remaining bytes before it allocates.
  */
 public final class Input {
 

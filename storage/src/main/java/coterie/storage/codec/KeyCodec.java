@@ -8,12 +8,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * The bytes under which records and the listing index are kept. Compared as unsigned bytes, records
- * stand in the order of (partition, key hash, bucket, key), which is what trees, transfers and
- * scans want, and the index in the order of (partition, bucket, key).
+ * Encodes and decodes the table keys of records and of the listing index. In unsigned byte order,
+ * records sort by (partition, key hash, bucket, key), which suits Merkle trees, transfers and
+ * scans. The index sorts by (partition, bucket, key).
  *
- * <p>A zero byte ends the bucket, which never holds one. The longest takes {@link #MAX_HINT_BYTES},
- * within LMDB's 511.
+ * <p>A zero byte terminates the bucket name, which never contains one. The longest key has {@link
+ * #MAX_HINT_BYTES} bytes, within LMDB's limit of 511.
  */
 public final class KeyCodec {
 

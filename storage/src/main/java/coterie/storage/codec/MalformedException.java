@@ -1,7 +1,8 @@
 package coterie.storage.codec;
 
 /**
- * Bytes that nothing of this layout's version can have written. Its message says what was wrong.
+ * Signals that bytes are not valid in this version of their format. The message describes the
+ * problem.
  */
 public final class MalformedException extends Exception {
 

@@ -7,8 +7,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Writes numbers and bytes into an array that grows. Big-endian, so that unsigned numbers sort as
- * their bytes do.
+ * A binary writer over a growing array. It is big-endian, so that unsigned numbers sort in the same
+ * order as their bytes.
  */
 public final class Output {
 

@@ -7,9 +7,9 @@ import coterie.storage.Owed;
 import java.nio.ByteBuffer;
 
 /**
- * The bytes of what is owed. The key is u16 partition, u8 reason (0 for a missed hint, 1 for an
- * empty start), the peer's name and a zero byte; the value is the u64 number of the commit that
- * noted it last.
+ * Encodes and decodes a pending repair. The key is u16 partition, u8 reason (0 for a missed hint, 1
+ * for an empty start), the peer's name and a zero byte. The value is the u64 number of the last
+ * commit that recorded the repair.
  */
 public final class OwedCodec {
 

@@ -8,7 +8,7 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of a stored record: format 1.
+ * Encodes and decodes a stored record, in format 1.
  *
  * <pre>
  * u8      format, 1

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The bytes of a partition's trees, as a clean shutdown stores them: format 1. The leaves alone,
- * since all else are sums of them.
+ * Encodes and decodes a partition's Merkle trees as a clean shutdown stores them, in format 1. Only
+ * the leaves are stored, because the inner nodes are their sums.
  *
  * <pre>
  * u8      format, 1
@@ -39,7 +39,7 @@ public final class TreeCodec {
     private TreeCodec() {}
 
     /**
-     * Trees, and when they were so.
+     * A snapshot of the trees, with the commit that it reflects.
      *
      * @param commit the number of the shard's commit
      */

@@ -12,12 +12,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The bytes of causal contexts, values and siblings: version 1.
+ * Encodes and decodes causal contexts, values and siblings, in version 1.
  *
- * <p>Each actor of a context stands once, in a table that everything else refers to; counters stand
- * as their distance from the actor's birth. Equal objects have equal bytes, since they have one
- * canonical form, and bytes that are not in it are refused. The layout's version is that of the
- * record or the message around it.
+ * <p>Each actor of a context is written once, in a table that everything else refers to. Counters
+ * are written as offsets from the actor's birth. The encoding is canonical: equal objects have
+ * equal bytes, and other encodings are rejected. The enclosing record or message carries the format
+ * version.
  */
 public final class VersionCodec {
 

@@ -1,10 +1,10 @@
 /**
- * The bytes of values, on disk and on the wire.
+ * The binary encodings of values, on disk and on the wire.
  *
- * <p>Read {@link coterie.storage.codec.VersionCodec}, then {@link
- * coterie.storage.codec.RecordCodec}. Every layout has a version and is pinned by golden files;
- * whatever bytes come in, the worst that comes out is a {@link
- * coterie.storage.codec.MalformedException}. Nothing here knows who stores or sends the bytes.
+ * <p>Start with {@link coterie.storage.codec.VersionCodec}, then {@link
+ * coterie.storage.codec.RecordCodec}. Every format is versioned and pinned by golden files. Invalid
+ * input causes nothing worse than a {@link coterie.storage.codec.MalformedException}. This package
+ * is independent of the code that stores or sends the bytes.
  */
 @NullMarked
 package coterie.storage.codec;

@@ -9,10 +9,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What lies over LMDB in one moment: a reader takes it first, then a snapshot of LMDB, and misses
- * nothing that was there when it began.
+ * The stack of in-memory overlays above LMDB at one moment. A reader takes the stack first and an
+ * LMDB snapshot second, so it misses nothing that existed when it began.
  *
- * @param layers the newest first
+ * @param layers the overlays, newest first
  */
 record Above(List<Overlay> layers) {
 

@@ -7,10 +7,10 @@ import coterie.storage.UpdateOutcome;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** One update of a batch, as far as it has come. */
+/** The state of one update in a batch after the writer has processed it. */
 sealed interface Applied {
 
-    /** It ended already, and changed nothing. */
+    /** The update has already finished, without changing anything. */
     record Ended(Consumer<UpdateOutcome> listener, UpdateOutcome outcome) implements Applied {
         private void tell() {
             listener.accept(outcome);
@@ -18,16 +18,16 @@ sealed interface Applied {
     }
 
     /**
-     * It waits for the commit.
+     * The update is waiting for the commit.
      *
-     * @param change what it decided
+     * @param change the update's result
      */
     record Decided(UpdateListener listener, Change change) implements Applied {}
 
     /**
-     * It has changed cells, or looked at them, and waits for the sync.
+     * A cell update has read or changed cells, and is waiting for the sync.
      *
-     * @param answer what it returned
+     * @param answer the update's result
      */
     record Answered<A>(CellListener<A> listener, A answer) implements Applied {
         private void tell() {

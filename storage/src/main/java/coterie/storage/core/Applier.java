@@ -29,7 +29,10 @@ import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/** Applies what was queued to the group, over what is synced. Used by the writer alone. */
+/**
+ * Applies queued updates to the current commit group, on top of the synced state. Only the writer
+ * uses it.
+ */
 final class Applier {
 
     private final Tables tables;
@@ -97,10 +100,10 @@ final class Applier {
         return new Turn(applied, taken.subList(next, taken.size()));
     }
 
-    /** What was applied, and what is left for the next turn. */
+    /** The updates that were applied, and those left for the next iteration. */
     record Turn(List<Applied> applied, List<Work> left) {}
 
-    /** What there is room for. */
+    /** Whether there is disk space for writes and for deletes. */
     record Leave(boolean forWrites, boolean forDeletes) {}
 
     private SideTransaction side(ReadView snapshot) {

@@ -8,8 +8,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads much: scans and listings, each in bounded steps, none of which keeps its view of the tables
- * once it is over.
+ * Runs scans and listings in the background, one bounded page at a time. It releases its view of
+ * the tables after each page.
  */
 final class BackgroundReader {
 

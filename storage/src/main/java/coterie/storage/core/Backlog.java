@@ -3,11 +3,12 @@ package coterie.storage.core;
 import java.util.random.RandomGenerator;
 
 /**
- * How much is in the log and not on its way into LMDB yet. Used by the writer alone.
+ * Tracks how much data is in the commit log but not yet being flushed to LMDB. Only the writer uses
+ * it.
  *
- * <p>Each time LMDB takes over at a point drawn anew between four fifths of the bound and the
- * bound: the replicas of a key get the same writes, so they would all be busy with it at the same
- * moment, and no quorum would be left that is not.
+ * <p>Each flush starts at a new random threshold between 80% and 100% of the limit. The replicas of
+ * a key receive the same writes, so without this jitter they would all flush at once, and every
+ * quorum would include a busy replica.
  */
 final class Backlog {
 

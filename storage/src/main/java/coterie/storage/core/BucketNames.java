@@ -10,9 +10,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the buckets that a shard has keys of, by one seek for each bucket and partition, in the
- * tables and in what lies over them. Each seek has a view of its own, so that scans go on between
- * them.
+ * Lists the buckets that have keys in a shard, with one seek per bucket and partition in the tables
+ * and overlays. Each seek uses its own view, so that scans can run in between.
  */
 final class BucketNames {
 

@@ -1,6 +1,6 @@
 package coterie.storage.core;
 
-/** The store was closed, or has stopped. */
+/** Signals that the store has been closed or has stopped. */
 public final class ClosedStoreException extends IllegalStateException {
 
     private static final long serialVersionUID = 1L;

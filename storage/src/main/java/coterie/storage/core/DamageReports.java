@@ -5,8 +5,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * The records that were found to fail their checksum, until the writer takes them out of the trees.
- * From any thread.
+ * A thread-safe queue of the records that failed their checksum, for the writer to remove from the
+ * Merkle trees.
  */
 final class DamageReports {
 

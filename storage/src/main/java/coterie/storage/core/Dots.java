@@ -5,7 +5,7 @@ import coterie.storage.table.Changes;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** What the shard knows of itself while it is open. Changed by the writer alone. */
+/** The incarnation, dot counter and other state of an open shard. Only the writer changes it. */
 final class Dots implements DotSource {
 
     private final RandomGenerator random;

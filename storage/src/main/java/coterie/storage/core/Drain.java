@@ -9,16 +9,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings what is synced in the commit log into the tables: sorted, in short transactions beside the
- * writer, whose syncs would wait behind a long one. The last of them stores the shard's state, and
- * only then are the log's entries not needed any more: after a crash in between they are all
- * brought in again.
+ * Flushes the synced contents of the commit log to the tables, in key order. It uses short
+ * transactions that run concurrently with the writer, because a long one would delay the writer's
+ * syncs. The last transaction stores the shard's state, and only then are the log entries obsolete.
+ * After a crash before that, they are all replayed.
  *
- * <p>It rests between the transactions while it is ahead of the next batch. All at once they would
- * take a good part of a core for seconds, and requests would queue.
+ * <p>It pauses between transactions while it is ahead of the next batch. An unpaced flush would use
+ * much of a core for seconds, and requests would queue.
  *
- * <p>The writer alone calls it. A commit that fails is tried once more, and where the disk is full
- * again and again, since what it holds is safe in the log; any other fault ends the shard.
+ * <p>Only the writer calls it. A failed commit is retried once, or indefinitely if the disk is
+ * full, because the data is safe in the log. Any other failure stops the shard.
  */
 final class Drain {
 
@@ -74,7 +74,7 @@ final class Drain {
         this.host = host;
     }
 
-    /** What is frozen, and the state as of its last group. */
+    /** The frozen rows, and the shard's state as of their last commit group. */
     private final class Generation {
         private final Memtable frozen;
         private final ShardState state;

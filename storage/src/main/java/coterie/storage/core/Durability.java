@@ -1,6 +1,6 @@
 package coterie.storage.core;
 
-/** When a node acknowledges a write. */
+/** The point at which a node acknowledges a write. */
 public enum Durability {
     /** Once it is synced to the disk: a crash loses no acknowledged write. */
     SYNC,

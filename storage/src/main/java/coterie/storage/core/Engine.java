@@ -41,13 +41,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The storage engine: a commit log that is synced for each group of updates, and tables that take
- * over what is in it.
+ * The log-structured storage engine of a shard: a commit log that is synced once per group of
+ * updates, and sorted tables to which the log is flushed.
  *
- * <p>A read is answered from what lies over the tables and from the tables. Updates go through the
- * queue to the shard's {@link Writer}, scans and listings to its {@link BackgroundReader}. Once the
- * shard has stopped for a fault of its disk, reads and scans are not answered any more, as if the
- * node were gone, and updates are rejected.
+ * <p>A read consults the in-memory overlays and then the tables. Updates are queued for the shard's
+ * {@link Writer}, and scans and listings go to its {@link BackgroundReader}. After a disk failure
+ * has stopped the shard, updates are rejected, scans return null, and reads never complete, as if
+ * the node were down.
  */
 public final class Engine implements StorageEngine {
 
@@ -71,7 +71,7 @@ public final class Engine implements StorageEngine {
     private final InlineReader inline;
     private final BackgroundReader reader;
 
-    /** What a shard's data stand on. */
+    /** The persistent resources of a shard. */
     public record Disk(SortedTables tables, Segments log, Space space) {}
 
     private Engine(
@@ -311,8 +311,8 @@ public final class Engine implements StorageEngine {
     }
 
     /**
-     * Once it is done, and until it is closed, each view of the tables shows the shard as it was at
-     * one moment.
+     * A flush of the shard to its tables. From its completion until it is closed, every view of the
+     * tables is a point-in-time snapshot of the shard.
      */
     public final class Flush implements AutoCloseable {
         private final long synced = dots.state().commits();

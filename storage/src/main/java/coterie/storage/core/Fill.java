@@ -1,11 +1,11 @@
 package coterie.storage.core;
 
 /**
- * How the file is filled.
+ * The space usage of the tables' file.
  *
- * @param records entries in the table of records
- * @param usedBytes pages that hold something
- * @param endBytes where the last page ends: the file is no shorter, and pages before it that hold
- *     nothing are free
+ * @param records the number of entries in the records table
+ * @param usedBytes the size of the pages in use
+ * @param endBytes the end offset of the last page; the file is at least this long, and unused pages
+ *     before it are free
  */
 public record Fill(long records, long usedBytes, long endBytes) {}

@@ -21,8 +21,8 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is applied and waits for its sync. Records are still objects here, so that a hot key is
- * encoded once for the whole group.
+ * The updates that have been applied and are waiting for the next group commit. Records are kept as
+ * objects, so that a hot key is encoded only once per group.
  */
 final class Group implements Overlay {
 
@@ -33,10 +33,10 @@ final class Group implements Overlay {
     private static final long SIBLING_BYTES = 64;
 
     /**
-     * What lies beneath under a record's key, as far as the trees want to know.
+     * The state of a record before this group, as needed to update the Merkle trees.
      *
-     * @param counted what it counts for, or null if there is none or it cannot be read
-     * @param damaged whether there is one that cannot be read
+     * @param counted the record's digest, or null if the record is missing or unreadable
+     * @param damaged whether the record exists but is unreadable
      */
     record Before(@Nullable Counted counted, boolean damaged) {
 

@@ -8,8 +8,9 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes durable what is applied: one entry of the commit log, one sync. Then it is what readers
- * see, what the trees count and what the ledger sums up, all together. Used by the writer alone.
+ * Makes a group of applied updates durable with one commit log entry and one sync. It then
+ * publishes the group to readers, the Merkle trees and the {@link Ledger} together. Only the writer
+ * uses it.
  */
 final class GroupCommit {
 

@@ -11,10 +11,11 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an engine runs on: threads and clocks, or what stands for them in virtual time.
+ * The runtime of a storage engine: its threads and clocks, real or simulated.
  *
- * <p>The host drives the {@link Writer}, by turns: {@link Writer#begin}, {@link Writer#sync} if
- * there is something to sync, {@link Writer#goOn}; and {@link Writer#finish} once it is finished.
+ * <p>The host drives the {@link Writer} in a loop: {@link Writer#begin}, {@link Writer#sync} if
+ * there is something to sync, and {@link Writer#goOn}. It calls {@link Writer#finish} once the
+ * writer has finished.
  */
 public interface Host extends Mailbox {
 
@@ -47,13 +48,13 @@ public interface Host extends Mailbox {
     /** Begins a commit beside the writer, which is woken at its end. One at a time. */
     Commit commit(Work work);
 
-    /** Something that may fail for the disk. */
+    /** A task that may fail with a disk error. */
     @FunctionalInterface
     interface Work {
         void run() throws IOException;
     }
 
-    /** A commit that has begun. */
+    /** A commit in progress. */
     interface Commit {
 
         boolean isDone();
@@ -77,11 +78,11 @@ public interface Host extends Mailbox {
     <T> void read(Lookup<T> lookup, Consumer<T> listener);
 
     /**
-     * A read of what stands under a key.
+     * A point read of one key.
      *
-     * @param table in which it stands, by record key
-     * @param read what it comes to, or null if it cannot be answered
-     * @param sizeBytes how many bytes of values it has brought
+     * @param table the table to read, by record key
+     * @param read performs the read, and returns null if it cannot be served
+     * @param sizeBytes returns the size of the values in a result
      */
     record Lookup<T>(
             Table table, Key key, Supplier<@Nullable T> read, ToLongFunction<T> sizeBytes) {}

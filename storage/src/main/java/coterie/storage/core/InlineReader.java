@@ -21,8 +21,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads single keys on the caller's thread. What cannot be answered, since the shard is closed or
- * its disk cannot be read, is null.
+ * Performs point reads on the caller's thread. A read returns null if the shard is closed or its
+ * disk is unreadable.
  */
 final class InlineReader {
 
@@ -109,7 +109,7 @@ final class InlineReader {
         });
     }
 
-    /** What a key's cell and its partition's own held in one moment. */
+    /** A key's cell and its partition's cell, read atomically. */
     record CellsOfKey(Cell ofPartition, Cell ofKey) {}
 
     /** The cells that a key is about, as far as they are synced. */

@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Rows of a {@link Pack} in the order of their keys, no two with the same. Immutable.
+ * An immutable index of the rows of a {@link Pack}, sorted by key and without duplicates.
  *
- * <p>They stand in two sorted runs. Newcomers go into the short one, so that a walk which follows
- * each write does not copy the long one each time.
+ * <p>It consists of two sorted runs. New rows go into the short run, so that a scan after every
+ * write does not copy the long run each time.
  */
 final class KeyOrder {
 

@@ -6,8 +6,9 @@ import java.nio.ByteOrder;
 import java.util.SplittableRandom;
 
 /**
- * A hash for tables in memory. It depends on a secret, so that whoever chooses keys cannot make
- * them collide: each eight bytes are multiplied by it, and the halves of the product folded.
+ * A hash function for in-memory hash tables, keyed with a secret so that clients cannot choose
+ * colliding keys. It multiplies each eight bytes by the secret, and folds the halves of the
+ * product.
  */
 final class KeyedHash {
 

@@ -7,7 +7,7 @@ import coterie.storage.table.Table;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** The tables as they are with what lies over LMDB. */
+/** A merged view of the LMDB tables and the overlays above them. */
 final class LayeredRows implements Rows {
 
     private final Above above;

@@ -8,12 +8,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that lies over LMDB. What is applied waits for its sync; what is synced in the commit log is
- * <em>active</em>; what is on its way into LMDB is <em>frozen</em>. Each lies over the next, and
- * the last over LMDB.
+ * The in-memory write buffers above LMDB. From top to bottom they are the applied updates that
+ * await their sync, the <em>active</em> memtable of rows synced in the commit log, and the
+ * <em>frozen</em> memtable that is being flushed to LMDB.
  *
- * <p>The writer alone changes it. Readers take an {@link Above}; it stays good for them whatever is
- * frozen or committed meanwhile.
+ * <p>Only the writer changes them. Readers take an {@link Above}, which stays valid across later
+ * freezes and commits.
  */
 final class Layers {
 

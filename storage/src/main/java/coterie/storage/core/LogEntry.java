@@ -10,8 +10,8 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an entry of the commit log holds: a group of updates as the rows that it left, each under
- * its key in LMDB, and the shard's state after it.
+ * Encodes and decodes the payload of a commit log entry. It contains the rows that a group of
+ * updates produced, each under its LMDB key, and the resulting shard state.
  *
  * <pre>
  * u8   format, 1
@@ -30,7 +30,7 @@ final class LogEntry {
 
     private LogEntry() {}
 
-    /** Hears of rows. */
+    /** Receives the decoded rows. */
     @FunctionalInterface
     interface Visitor {
         /**

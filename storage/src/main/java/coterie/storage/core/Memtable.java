@@ -19,8 +19,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows that are synced in the commit log, each key's last one, as the bytes that LMDB will
- * hold.
+ * An in-memory table of the rows that are synced in the commit log. It holds the latest row for
+ * each key, encoded as LMDB will store it.
  */
 final class Memtable implements Overlay {
 
@@ -95,13 +95,13 @@ final class Memtable implements Overlay {
     }
 
     /**
-     * The rows in the order in which they are stored: table by table, and sorted, so that
-     * neighbours share pages.
+     * The rows in flush order: table by table and sorted by key, so that adjacent rows share pages.
      *
-     * <p>A damaged log may leave the tables with any first part of them. So a key is listed before
-     * its record is there, and until it goes; a tombstone comes together with the row by which it
-     * is collected; a hint has its place in the order for as long as it is there, and goes only
-     * after the note that a comparison is owed for it.
+     * <p>If the log is corrupt, the tables may be left with any prefix of these rows. The order
+     * therefore keeps three invariants. A key is in the listing index for as long as its record
+     * exists. A tombstone is stored together with its row in the purge index. A hint is in the
+     * order index for as long as it exists, and is removed only after its pending repair has been
+     * stored.
      */
     final class Batch {
 

@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
 
-/** Goes through sorted runs of keys as through one. A key that several have is shown once. */
+/**
+ * An iterator that merges sorted runs of keys. It returns a key that occurs in several runs only
+ * once.
+ */
 final class Merged implements Iterator<byte[]> {
 
     private final List<Iterator<byte[]>> runs;

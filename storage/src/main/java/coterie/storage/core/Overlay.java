@@ -10,12 +10,12 @@ import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rows that LMDB does not hold yet. They lie over what it holds, or over another overlay ({@link
- * Layers}).
+ * An in-memory layer of rows that LMDB does not contain yet. It shadows LMDB or another overlay
+ * (see {@link Layers}).
  *
- * <p>The writer alone adds and replaces rows, whoever reads meanwhile, and never takes one out:
- * once they are committed, a new overlay takes this one's place, so that a reader which took this
- * one and then a snapshot of LMDB misses nothing, whichever commit comes between.
+ * <p>Only the writer adds and replaces rows, concurrently with readers, and it never removes one.
+ * Once the rows are committed, a new overlay replaces this one. A reader that takes this overlay
+ * and then an LMDB snapshot therefore misses nothing, whichever commit happens in between.
  */
 sealed interface Overlay permits Group, Memtable {
 

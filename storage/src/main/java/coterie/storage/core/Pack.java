@@ -8,10 +8,10 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps rows in few large arrays, and names each by a number, its address. What waits seconds for
- * LMDB is too old for a collector's young generation and too young for its old one; an array that
- * is large enough is not copied from one to the other, and has nothing in it that must be looked
- * through.
+ * An arena that stores rows in a few large arrays, and identifies each row by a numeric address.
+ * Rows wait seconds for LMDB, which is too long for the garbage collector's young generation and
+ * too short for its old one. A sufficiently large array is not copied between the generations, and
+ * contains no references to trace.
  *
  * <pre>
  * u32  bytes of the key
@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * …    the key, then the room
  * </pre>
  *
- * <p>One thread adds rows and replaces values. Keys never change, so any thread may read them; a
- * value needs the lock of whoever holds its address.
+ * <p>One thread adds rows and replaces values. Keys never change, so any thread may read them.
+ * Reading a value requires the lock of the object that holds its address.
  */
 final class Pack {
 

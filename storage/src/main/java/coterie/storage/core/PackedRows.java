@@ -7,12 +7,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows of one table in a {@link Pack}, by their keys. One thread puts them, and any may read.
- * There is no object for a row: the collector would visit hundreds of thousands in each of its
- * cycles, and requests would queue meanwhile.
+ * A map from keys to the rows of one table in a {@link Pack}. One thread writes, and any thread may
+ * read. It allocates no object per row, because the garbage collector would visit hundreds of
+ * thousands in each cycle, and requests would queue meanwhile.
  *
- * <p>Point reads go through a hash table with linear probing. The order is for walks, which are
- * rare, so a new key is put in order only when one begins.
+ * <p>Point reads use a hash table with linear probing. Only scans need the key order, and they are
+ * rare, so new keys are sorted only when a scan begins.
  */
 final class PackedRows {
 

@@ -11,8 +11,8 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A view of the last commit that is opened again and again by one reader, with records decoded, and
- * damaged ones counted.
+ * A reusable view of the tables' last commit, for one reader. It decodes records and counts corrupt
+ * ones.
  */
 final class ReadView implements AutoCloseable, Rows {
 

@@ -11,14 +11,14 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings into the tables what the commit log holds beyond it, when a shard is opened. The log's
- * rows are whole states of their keys, so that to bring one twice does no harm: a crash meanwhile
- * costs nothing but the work. They gather in a memtable as they did the first time, so that a page
- * is written once for all of its keys' updates in it.
+ * Replays the unflushed part of the commit log into the tables when a shard opens. Each logged row
+ * is the complete state of its key, so replay is idempotent, and a crash during replay only repeats
+ * work. The rows are buffered in a memtable as they were originally, so that a page is written once
+ * for all updates to its keys.
  *
- * <p>What was acknowledged and cannot be read is damage. The shard goes on with all that can be,
- * and as one that may have forgotten what it held, until the other replicas have been asked. It
- * loses the partitions' own cells, by which their user notices that cells may be out of date.
+ * <p>An acknowledged entry that cannot be read is corruption. The shard then continues with the
+ * readable data, and counts as having possibly lost data until the other replicas have been
+ * consulted. It also drops the per-partition cells, which tells their user that cells may be stale.
  */
 final class Recovery {
 

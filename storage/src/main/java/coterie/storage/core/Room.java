@@ -4,13 +4,13 @@ import coterie.storage.core.SortedTables.Reader;
 import java.io.IOException;
 
 /**
- * Whether there is room for a batch, asked before anything of it is shown: LMDB meets a full disk
- * only in its commit, when the batch's records are already on their way to other nodes.
+ * Checks that there is disk space for a batch before any of its records are exposed. LMDB detects a
+ * full disk only at commit, when the records are already being sent to other nodes.
  *
- * <p>There is room where the file may grow on the disk and within the map's greatest size, or where
- * the file has free pages within. Ordinary writes leave the reserve alone. A delete that finds too
- * little gives the reserve file up, and from then on ordinary writes wait until there is room to
- * make it again.
+ * <p>There is space if the file can grow within both the disk and the maximum map size, or if it
+ * has free pages. Ordinary writes never use the reserve. A delete that finds too little space
+ * releases the reserve file, and ordinary writes are then rejected until the reserve can be
+ * recreated.
  */
 final class Room {
 

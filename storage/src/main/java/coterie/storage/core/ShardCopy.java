@@ -16,11 +16,11 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * A shard's rows as a stream, and a shard made of one. Rows come in the order of their keys, so the
- * new tables have no free pages.
+ * Writes a shard's rows to a stream, and builds a shard from such a stream. Rows are in key order,
+ * so the new tables have no free pages.
  *
- * <p>The bytes: for each row u8 table, u16 and so many bytes of key, u32 and so many of value; then
- * 255.
+ * <p>Each row is a u8 table number, a u16 length and the key, and a u32 length and the value. The
+ * byte 255 ends the stream.
  */
 public final class ShardCopy {
 
@@ -28,7 +28,7 @@ public final class ShardCopy {
 
     private ShardCopy() {}
 
-    /** Where the rows go: see {@link SortedTables#commit}. */
+    /** The destination of the rows; see {@link SortedTables#commit}. */
     public interface Target {
         void commit(Consumer<SortedTables.Transaction> changes) throws IOException;
     }

@@ -7,18 +7,16 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * What a shard knows of itself, stored in LMDB with each commit there, and with each entry of the
- * commit log.
+ * The persistent metadata of a shard, stored with each LMDB commit and each commit log entry.
  *
- * @param incarnation the random id under which it issues dots
+ * @param incarnation the random id under which the shard issues dots
  * @param sequence the last dot's counter, 0 if none was issued
- * @param clean whether the shard was shut down in order: no commit can have been forgotten after
- *     this one
- * @param commits the number of the commit that stored this, from 1, which is that of the log's
- *     entry
- * @param startedEmpty whether nobody has acknowledged yet that the shard was made anew, and may
- *     have forgotten all that it ever held
- * @param run the random number that the log's entries since the last start bear
+ * @param clean whether the shard shut down cleanly, so that no later commit can have been lost
+ * @param commits the number of the commit that stored this state, from 1, which is also the number
+ *     of its log entry
+ * @param startedEmpty whether the shard was created empty, and may have lost all its data, without
+ *     this having been acknowledged yet
+ * @param run the random number that marks the log entries written since the last start
  */
 record ShardState(
         long incarnation,

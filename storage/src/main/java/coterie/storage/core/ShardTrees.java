@@ -21,8 +21,8 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * The Merkle trees of one shard. The writer alone calls it, between its commits: so the trees are
- * always those of the last commit, and need no lock.
+ * Loads, stores and queries the Merkle trees of one shard. Only the writer calls it, between
+ * commits, so the trees always reflect the last commit and need no lock.
  */
 final class ShardTrees {
 

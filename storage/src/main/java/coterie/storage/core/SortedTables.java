@@ -7,12 +7,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shard's tables, each in the unsigned order of its keys. They are read in views of one moment,
- * and changed in transactions of which a crash leaves all or nothing.
+ * The ordered key-value tables of a shard, each sorted by unsigned key bytes. Reads use
+ * point-in-time views, and writes use transactions that are atomic across crashes.
  */
 public interface SortedTables extends AutoCloseable {
 
-    /** Who looks at the tables. Each has a view of its own, and is one thread at a time. */
+    /** The readers of the tables. Each has its own view, and is used by one thread at a time. */
     enum Reader {
         /** Reads of single keys. */
         MAILBOX,
@@ -22,7 +22,7 @@ public interface SortedTables extends AutoCloseable {
         WRITER
     }
 
-    /** A view that its reader opens and closes again and again. */
+    /** A reusable view, which its reader opens and closes repeatedly. */
     interface View {
 
         /**
@@ -41,7 +41,7 @@ public interface SortedTables extends AutoCloseable {
         Cursor cursor(Table table);
     }
 
-    /** A place in a table. Keys and values are good until it moves on. */
+    /** A position in a table. Its key and value are valid until it moves. */
     interface Cursor extends AutoCloseable {
 
         /** Goes to the first row whose key is not less; false if there is none. */
@@ -57,7 +57,7 @@ public interface SortedTables extends AutoCloseable {
         void close();
     }
 
-    /** Takes the changes of a transaction. */
+    /** Receives the changes of a transaction. */
     interface Transaction {
 
         /** Puts a row there, or in the place of one, with the bytes from there on as its value. */

@@ -3,8 +3,8 @@ package coterie.storage.core;
 import java.io.IOException;
 
 /**
- * The disk on which a shard stands, as far as it may be full. A reserve takes up a part of it, and
- * is given up when deletes need room.
+ * The free space on a shard's disk. A reserve occupies part of the disk, and is released when
+ * deletes need space.
  */
 public interface Space {
 

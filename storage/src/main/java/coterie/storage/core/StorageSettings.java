@@ -5,22 +5,23 @@ import coterie.storage.ShardMap;
 import java.time.Duration;
 
 /**
- * How a node keeps its data. All but the number of shards may change from one start to the next.
+ * The storage configuration of a node. Everything except the number of shards may change between
+ * starts.
  *
- * @param shards how many environments and writers, 1 to {@link ShardMap#MAX_SHARDS}; heard only
- *     when the folder is made
+ * @param shards the number of LMDB environments and writers, 1 to {@link ShardMap#MAX_SHARDS}; used
+ *     only when the data directory is created
  * @param durability when a write is acknowledged
- * @param syncInterval in async durability the time between two commits; the writes of this time,
- *     and of the commit that ends it, are what a crash may lose
- * @param reserveBytes of each shard, kept for deletes when the disk or the map is full
- * @param map of each shard
- * @param queue of each shard's writer
- * @param hintBytes the most that the hints of one target may weigh, shared out evenly among the
- *     shards
- * @param overlayBytes of each shard, what of the commit log's records gathers in memory before it
- *     goes on into the tables; so much again is on its way there meanwhile
- * @param keptIdle the most idle entries that the context of a record keeps for good, see {@link
- *     coterie.storage.Collect}
+ * @param syncInterval the time between commits with async durability; a crash may lose the writes
+ *     of one interval and of the commit that ends it
+ * @param reserveBytes the space per shard that is reserved for deletes when the disk or the map is
+ *     full
+ * @param map the size of each shard's memory map
+ * @param queue the limits of each writer's queue
+ * @param hintBytes the maximum size of the hints for one target, divided evenly among the shards
+ * @param overlayBytes the bytes of logged records that each shard buffers in memory before flushing
+ *     them to the tables; the same amount again may be in a flush
+ * @param keptIdle the maximum number of idle entries that a record's context keeps permanently; see
+ *     {@link coterie.storage.Collect}
  */
 public record StorageSettings(
         int shards,
@@ -47,10 +48,10 @@ public record StorageSettings(
     }
 
     /**
-     * A map's size, which is address space, not memory, and not disk.
+     * The size of a memory map, which uses address space but neither memory nor disk.
      *
-     * @param initialBytes at first
-     * @param maxBytes up to which it doubles
+     * @param initialBytes the initial size
+     * @param maxBytes the size up to which the map doubles
      */
     public record MapSize(long initialBytes, long maxBytes) {
 
@@ -64,10 +65,10 @@ public record StorageSettings(
     }
 
     /**
-     * What may wait for a writer at the most. More is refused as overload.
+     * The limits of a writer's queue. Further updates are rejected as overload.
      *
-     * @param updates how many
-     * @param bytes of their values
+     * @param updates the maximum number of updates
+     * @param bytes the maximum total size of their values
      */
     public record QueueBounds(int updates, long bytes) {
 

@@ -14,7 +14,10 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** What an engine keeps in its {@link SortedTables}, and what it has found damaged there. */
+/**
+ * The engine's access to its {@link SortedTables}: a view for each reader, the stored shard state,
+ * and a record of the corruption found.
+ */
 final class Tables {
 
     private static final byte[] STATE_KEY = "state".getBytes(StandardCharsets.US_ASCII);

@@ -20,10 +20,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a shard's Merkle trees those of its stored records. Whoever commits calls it after the
- * commit, with each record that the commit changed; hints are in no tree.
+ * Keeps a shard's Merkle trees consistent with its stored records. It is called after each commit
+ * with every record that changed. Hints are not in any tree.
  *
- * <p>Used by one thread at a time.
+ * <p>Not thread-safe.
  */
 public final class TreeUpkeep {
 

@@ -17,10 +17,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The commits that wait for a shard's writer, in the order in which they came; bounded in number
- * and in bytes.
- */
+/** The FIFO queue of commits for a shard's writer, bounded in count and in bytes. */
 final class UpdateQueue {
 
     /**
@@ -38,7 +35,7 @@ final class UpdateQueue {
     /** What a queued update weighs besides its values. */
     private static final long OVERHEAD_BYTES = 256;
 
-    /** What waits for the writer. */
+    /** An item in the queue. */
     sealed interface Work {
 
         /** What it weighs in the queue. */
@@ -54,7 +51,7 @@ final class UpdateQueue {
     /**
      * One queued commit.
      *
-     * @param bytes what it weighs in the queue
+     * @param bytes its accounted size in the queue
      */
     record Pending(List<Step> steps, long bytes) implements Work {
 
@@ -103,7 +100,7 @@ final class UpdateQueue {
         }
     }
 
-    /** One queued change of what is owed. */
+    /** One queued change to the pending repairs. */
     record PendingOwed(OwedChange change, Runnable durable) implements Work {
 
         @Override
@@ -123,21 +120,21 @@ final class UpdateQueue {
         }
     }
 
-    /** What is asked of the writer about its trees. */
+    /** A request to the writer about its Merkle trees. */
     sealed interface Question {
 
         /** Who is to hear the answer. */
         Consumer<?> listener();
 
-        /** One node. */
+        /** A request for one tree node. */
         record OfTree(TreeQuery query, Consumer<@Nullable TreeView> listener) implements Question {}
 
-        /** One step of computing leaves anew. */
+        /** A request for one step of recomputing leaves. */
         record OfRehash(Rehash rehash, Consumer<Rehash.@Nullable Step> listener)
                 implements Question {}
     }
 
-    /** What became of an offer. */
+    /** The result of offering an item to the queue. */
     enum Offer {
         TAKEN,
         OVERLOADED,

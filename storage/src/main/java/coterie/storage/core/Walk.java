@@ -9,9 +9,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Walks through a table and what lies over it, as one, in the order of the keys. Where both have a
- * key, the overlay's row is shown. It stops at removed rows too, so that its user can give up among
- * many of them.
+ * A cursor that merges a table with its overlays, in key order. An overlay's row shadows the
+ * table's row with the same key. The cursor also stops at removed rows, so that the caller can give
+ * up in a long run of them.
  */
 final class Walk implements AutoCloseable {
 

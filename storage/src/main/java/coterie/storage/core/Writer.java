@@ -9,17 +9,17 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes a shard, by turns. In each it takes all that is queued, applies it over what is synced,
- * shows the records, makes them durable in one group and acknowledges them: one sync for all that
- * waited while the last one ran. What has gathered is brought into the tables meanwhile ({@link
- * Drain}).
+ * The single writer of a shard, which commits updates in groups. Each iteration takes the queued
+ * updates, applies them to the synced state, exposes the resulting records, syncs them as one
+ * group, and acknowledges them. All updates that arrived during one sync thus share the next.
+ * {@link Drain} flushes the buffered rows to the tables concurrently.
  *
- * <p>A record is shown before its sync, so that a coordinator can send it to the other replicas
- * while the disk syncs. Whenever a sync fails after that, the shard goes on under a new incarnation
- * and stores the very same records once more; what is forgotten nevertheless is never confused with
- * a later write.
+ * <p>A record is exposed before its sync, so that a coordinator can replicate it while the disk
+ * syncs. If the sync then fails, the shard takes a new incarnation and stores the same records
+ * again. A write that is lost nevertheless is never confused with a later one.
  *
- * <p>The {@link Host} calls it, on one thread. What it throws is a fault for {@link #stop}.
+ * <p>The {@link Host} calls the writer on one thread. Any exception that it throws is a failure to
+ * pass to {@link #stop}.
  */
 public final class Writer {
 

@@ -1,16 +1,17 @@
 /**
- * The storage engine of one shard: a commit log that is synced for each group of updates, and
- * sorted tables that take over what is in it.
+ * The storage engine of one shard: a commit log that is synced once per group of updates, and
+ * sorted tables to which the log is flushed.
  *
- * <p>It stands on a {@link coterie.storage.core.Engine.Disk}: segments of a log, sorted tables, and
- * what room there is; and it runs on a {@link coterie.storage.core.Host}. In a node these are
- * files, LMDB and threads; in the simulator arrays that tear, lose and fail, and virtual time.
+ * <p>The engine stores its data on a {@link coterie.storage.core.Engine.Disk} (log segments, sorted
+ * tables and free space), and runs on a {@link coterie.storage.core.Host}. A node provides files,
+ * LMDB and threads. The simulator provides virtual time, and arrays that tear, lose and fail
+ * writes.
  *
- * <p>Read {@link coterie.storage.core.Engine}, {@link coterie.storage.core.Writer}, which takes
- * what is queued, {@code Applier}, {@code GroupCommit}, where a group of updates becomes one synced
- * entry of the log, {@code Layers}, which is what readers look into before the tables, {@code
- * Drain}, which brings it there, and {@code Recovery}. It guards what other threads read, but
- * starts no thread and knows no clock, no file and no other node.
+ * <p>Start with {@link coterie.storage.core.Engine}. {@link coterie.storage.core.Writer} takes
+ * queued updates, {@link Applier} applies them, and {@link GroupCommit} syncs them as one log
+ * entry. {@link Layers} holds them in memory for readers, {@link Drain} flushes them to the tables,
+ * and {@link Recovery} replays the log. The package synchronises the state that other threads read,
+ * but starts no threads and does not access clocks, files or other nodes directly.
  */
 @NullMarked
 package coterie.storage.core;

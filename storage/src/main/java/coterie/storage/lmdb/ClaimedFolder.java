@@ -23,11 +23,11 @@ import org.jspecify.annotations.Nullable;
 import org.lmdbjava.LmdbException;
 
 /**
- * A data folder that nobody else can have, before it is known whose it is going to be: a node that
- * joins hears from others to which cluster it belongs.
+ * A data directory that is exclusively locked, but not necessarily assigned to a node and cluster
+ * yet. A joining node learns its cluster from its peers.
  *
- * <p>What is to be in an empty folder from the first is written before {@link #open}, which makes
- * it a node's for good. Not for use by several threads at once.
+ * <p>The initial contents of an empty directory are written before {@link #open}, which assigns the
+ * directory to a node permanently. Not thread-safe.
  */
 public final class ClaimedFolder implements AutoCloseable {
 

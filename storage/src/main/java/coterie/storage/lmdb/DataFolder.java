@@ -23,10 +23,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
 /**
- * The folder in which one node keeps its data: a label that says whose it is, a lock, and a folder
- * {@code shard-0}, {@code shard-1}, … for each of its shards.
+ * The data directory of a node. It contains a label that identifies its owner, a lock file, and one
+ * subdirectory per shard: {@code shard-0}, {@code shard-1} and so on.
  *
- * <p>Not for use by several threads at once.
+ * <p>Not thread-safe.
  */
 public final class DataFolder implements AutoCloseable {
 

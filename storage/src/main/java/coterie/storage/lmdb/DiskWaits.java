@@ -10,11 +10,12 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a thread had to wait for a page of a mapped file to come from the disk, as the operating
- * system counts it: its <em>major faults</em>, by getrusage(2). Time alone does not say so, since a
- * thread that had to leave its core for another one took long as well.
+ * Detects whether a thread has waited for the disk to read a memory-mapped page, from its count of
+ * <em>major page faults</em> in getrusage(2). Elapsed time alone is not enough, because a preempted
+ * thread is also slow.
  *
- * <p>Linux counts them for each thread. Elsewhere the answer is always that it may have waited.
+ * <p>Linux counts faults per thread. On other systems, this class always reports that the thread
+ * may have waited.
  */
 final class DiskWaits {
 

@@ -11,10 +11,10 @@ import java.nio.file.StandardOpenOption;
 import java.util.zip.CRC32C;
 
 /**
- * A small file that is replaced as a whole: whoever reads it finds what was written last, or what
- * was written before that, never a mixture.
+ * A small file that is replaced atomically: a reader sees either the new or the previous contents,
+ * never a mixture.
  *
- * <p>Its content stands behind four bytes of checksum. Calls block; one thread at a time.
+ * <p>A four-byte checksum precedes the contents. Calls block, and the class is not thread-safe.
  */
 public final class DurableFile {
 
@@ -31,7 +31,7 @@ public final class DurableFile {
         this.name = name;
     }
 
-    /** What the file holds. */
+    /** The result of reading the file. */
     public sealed interface Content {}
 
     /** There is no such file. */
@@ -41,7 +41,7 @@ public final class DurableFile {
     @SuppressWarnings("ArrayRecordComponent") // handed on, compared by nobody
     public record Sound(byte[] bytes) implements Content {}
 
-    /** It is there, and is not what was written. */
+    /** The file exists but is corrupt. */
     public record Damaged() implements Content {}
 
     /** Reads the file. */

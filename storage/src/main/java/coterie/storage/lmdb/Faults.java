@@ -11,7 +11,7 @@ import org.lmdbjava.Env;
 import org.lmdbjava.LmdbException;
 import org.lmdbjava.LmdbNativeException;
 
-/** What errors of LMDB and of the commit log mean for the shard. */
+/** Classifies the errors of LMDB and of the commit log by their effect on the shard. */
 final class Faults {
 
     /** EIO, which LMDB also reports for a partial write. */

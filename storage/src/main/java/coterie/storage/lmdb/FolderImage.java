@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * All shards of a running node, each as it was at one moment, with all that was synced before.
- * While it is open, LMDB uses no page twice, so its files grow with each write. One thread opens,
- * reads and closes it.
+ * A point-in-time snapshot of each shard of a running node, including everything synced before it.
+ * While it is open, LMDB cannot reuse pages, so its files grow with each write. A single thread
+ * opens, reads and closes it.
  */
 public final class FolderImage implements AutoCloseable {
 

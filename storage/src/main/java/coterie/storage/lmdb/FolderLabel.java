@@ -15,14 +15,14 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a data folder says of itself, in a small text file that a person can read.
+ * The identity and format of a data directory, stored in a small human-readable file.
  *
- * @param cluster whose data it holds
- * @param node whose data it holds
- * @param shards how many shards it has, fixed when it was made
- * @param folderId a random name of this very folder
- * @param format of its layout
- * @param release that made it, from 1
+ * @param cluster the cluster that owns the data
+ * @param node the node that owns the data
+ * @param shards the number of shards, fixed when the directory is created
+ * @param folderId a random id of this directory
+ * @param format the version of its layout
+ * @param release the release that created it, from 1
  */
 record FolderLabel(
         ClusterId cluster, NodeId node, ShardMap shards, long folderId, int format, int release) {

@@ -4,14 +4,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * A data folder cannot be used by this node. The message says which folder and why, in words for
- * its operator.
+ * Signals that this node cannot use a data directory. The message tells the operator which
+ * directory and why.
  */
 public final class FolderRefusedException extends IOException {
 
     private static final long serialVersionUID = 1L;
 
-    /** Why a folder was refused. */
+    /** The reason why a directory was rejected. */
     public enum Reason {
         /** Another process has it open. */
         IN_USE,

@@ -13,11 +13,11 @@ import java.util.Arrays;
 import java.util.SplittableRandom;
 
 /**
- * The disk of a folder. Its reserve is a file that holds nothing but space: it is given up when
- * deletes need room on a full disk, and made again when there is some.
+ * The free space on a directory's file system, with a placeholder file as the reserve. The file is
+ * deleted when deletes need space on a full disk, and recreated when space is available.
  *
- * <p>The file's bytes are random: some file systems compress what they store, and zeros would take
- * no space at all.
+ * <p>The file contains random bytes, because zeros would take no space on a compressing file
+ * system.
  */
 final class FolderSpace implements Space {
 

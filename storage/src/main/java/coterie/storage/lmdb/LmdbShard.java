@@ -11,7 +11,7 @@ import java.util.concurrent.Semaphore;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
-/** A storage engine on LMDB and a commit log in one folder, and what it runs on. */
+/** A storage engine with its threads, backed by LMDB and a commit log in one directory. */
 record LmdbShard(Engine engine, LmdbTables tables, ShardThreads threads) {
 
     /**

@@ -29,8 +29,8 @@ import org.lmdbjava.Txn;
 /**
  * The LMDB environment of one shard.
  *
- * <p>Commits are LMDB's defaults, the pages synced and then the meta page, so that what {@link
- * #commit} has returned from is on disk. One thread commits.
+ * <p>Commits use LMDB's defaults, which sync the data pages and then the meta page, so the data is
+ * durable when {@link #commit} returns. Only one thread commits.
  */
 final class LmdbTables implements SortedTables {
 

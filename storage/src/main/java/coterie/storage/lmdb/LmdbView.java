@@ -19,10 +19,9 @@ import org.lmdbjava.Stat;
 import org.lmdbjava.Txn;
 
 /**
- * A read transaction that is used again and again: renewed for a view of the last commit, reset
- * after it, so that it pins no page in between. Its lock is there for the map's growth and for
- * closing, which must find nobody reading; each view has one regular user, so that it is free in
- * the ordinary case.
+ * A reusable LMDB read transaction. It is renewed to view the last commit, and reset afterwards so
+ * that it pins no pages while idle. Its lock excludes readers while the map grows or the
+ * environment closes. Each view has one regular user, so the lock is normally uncontended.
  */
 final class LmdbView implements SortedTables.View {
 

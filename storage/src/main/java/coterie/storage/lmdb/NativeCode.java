@@ -18,13 +18,12 @@ import org.lmdbjava.Meta;
 import org.lmdbjava.TargetName;
 
 /**
- * LMDB's own code, and what calls it from Java: both lie in jars, and must stand in files to be
- * loaded.
+ * Extracts the native libraries of LMDB and its Java binding from their jars, and loads them.
  *
- * <p>The files stand in the data folder, where every node may write, and stay there: the next start
- * may find the disk full. Folders for temporary files are read-only in many containers and forbid
- * programs on hardened machines. Where the data folder forbids them, too, or is full already, they
- * are tried nevertheless, and nothing is left in them.
+ * <p>The files are written to the data directory, which is always writable, and are kept because
+ * the disk may be full at the next start. Temporary directories are read-only in many containers,
+ * and forbid execution on hardened machines. They are tried only if the data directory also forbids
+ * execution or is full, and no files are left in them.
  */
 final class NativeCode {
 

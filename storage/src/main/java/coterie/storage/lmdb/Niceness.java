@@ -7,8 +7,9 @@ import java.lang.invoke.MethodHandle;
 import java.util.Locale;
 
 /**
- * Lets a thread yield to those for which clients wait, by nice(2). Java's own priorities do nothing
- * on Linux, and elsewhere nice would lower the whole process, so there it is left out.
+ * Lowers a background thread's priority with nice(2), in favour of threads that serve clients.
+ * Java's thread priorities have no effect on Linux. On other systems nice would affect the whole
+ * process, so this class does nothing there.
  */
 final class Niceness {
 

@@ -20,14 +20,15 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings what is to be read from the disk into the page cache, on threads of its own, where a shard
- * is larger than its memory. A read on the event loop would wait for the disk there, one after the
- * other, and all that the loop does would wait with it: other requests, probes, leases.
+ * Loads pages into the page cache on its own threads, for shards that are larger than memory.
+ * Otherwise reads would block the event loop on the disk one after another, and delay other
+ * requests, probes and leases.
  *
- * <p>Whether the disk is needed shows in the time that reads take, and, where one took long, in
- * what the operating system says it waited for ({@link DiskWaits}). After two that did the next are
- * <em>prefetched</em>, and made on the mailbox once their pages are there, so that a read and what
- * follows from it are still one step; after enough that did not no more are.
+ * <p>It detects disk access from the duration of reads, and checks a slow read against the
+ * operating system's page faults ({@link DiskWaits}). After two reads have waited for the disk,
+ * later reads are <em>prefetched</em>. They run on the mailbox once their pages are loaded, so that
+ * a read and its consequences remain one step. Prefetching stops after enough reads that did not
+ * need the disk.
  */
 final class Prefetcher {
 

@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A segment of the commit log in a file of its own, {@code log-0}, {@code log-1} and so on. */
+/** A commit log segment stored in its own file: {@code log-0}, {@code log-1} and so on. */
 final class SegmentFile implements Segment {
 
     private static final String PREFIX = "log-";

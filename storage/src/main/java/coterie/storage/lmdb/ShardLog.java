@@ -3,7 +3,7 @@ package coterie.storage.lmdb;
 import java.util.ResourceBundle;
 import org.jspecify.annotations.Nullable;
 
-/** Says of each message of a shard's engine which shard it is about. */
+/** A logger that prefixes each message of a storage engine with the shard's name. */
 record ShardLog(String shard, System.Logger log) implements System.Logger {
 
     @Override

@@ -25,8 +25,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The threads of one shard: the writer's, one that commits to LMDB beside it, one for scans and
- * listings, and those that prefetch.
+ * The threads of one shard: the writer, a thread for LMDB commits, a thread for scans and listings,
+ * and the prefetch threads.
  */
 final class ShardThreads implements Host {
 

@@ -1,10 +1,10 @@
 /**
- * What a storage engine stands on in a node: a data folder, and for each storage shard an LMDB
- * environment, the files of a commit log, and threads.
+ * The production backend of the storage engine: a data directory with an LMDB environment, commit
+ * log files and threads for each shard.
  *
- * <p>Read {@link coterie.storage.lmdb.DataFolder}, {@code LmdbShard}, {@code ShardThreads} and
- * {@code LmdbTables}. This package alone knows LMDB, threads, files and the clock; it knows nothing
- * of what is stored.
+ * <p>Start with {@link coterie.storage.lmdb.DataFolder}, {@link LmdbShard}, {@link ShardThreads}
+ * and {@link LmdbTables}. This is the only storage package that uses LMDB, threads, files and the
+ * clock. It does not interpret the stored data.
  */
 @NullMarked
 package coterie.storage.lmdb;

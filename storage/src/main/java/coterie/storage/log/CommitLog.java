@@ -12,13 +12,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A log of entries with ascending numbers, each durable once it is appended. It is cut into
- * segments, which were written out when they were made, and are written over once nobody needs
- * their entries any more.
+ * A write-ahead log of entries with ascending numbers, each durable once it is appended. It
+ * consists of preallocated segments, which are recycled once their entries are no longer needed.
  *
- * <p>An entry is drafted, a place is found for it, and it is written there. What was there before
- * it in a segment that is used again never passes for an entry: it bears an older number, or the
- * number of an older run. One thread at a time.
+ * <p>An entry is first drafted, then assigned a position, and then written. Old data in a recycled
+ * segment is never mistaken for an entry, because it has an older entry number or belongs to an
+ * earlier run. Not thread-safe.
  */
 public final class CommitLog implements AutoCloseable {
 

@@ -6,7 +6,7 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What stands before the bytes of an entry.
+ * The header of a commit log entry.
  *
  * <pre>
  * u32  MAGIC
@@ -17,12 +17,12 @@ import org.jspecify.annotations.Nullable;
  * u64  number
  * </pre>
  *
- * @param length bytes of the entry, without this
- * @param attempt counts what was written in this run. An entry that could not be synced may be
- *     written again elsewhere; of two with one number the later attempt is in force
- * @param run a random number of the start of the process that wrote it: no older entry passes for a
- *     newer one, and nobody who stores values can make up one that does
- * @param number of the entry
+ * @param length the entry's size in bytes, excluding the header
+ * @param attempt a counter of the writes in this run. An entry whose sync failed may be rewritten
+ *     elsewhere; of two entries with the same number, the later attempt wins
+ * @param run a random number chosen at the start of the writing process, so that an old entry is
+ *     never mistaken for a new one, and a client cannot forge an entry inside a value
+ * @param number the entry's number
  */
 record Header(int length, int attempt, long run, long number) {
 

@@ -3,7 +3,10 @@ package coterie.storage.log;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** A part of the log. Its length is fixed when it is made, and every byte of it written. */
+/**
+ * A segment of the commit log. Its length is fixed, and all its bytes are written when it is
+ * created.
+ */
 public interface Segment extends AutoCloseable {
 
     /**

@@ -3,7 +3,7 @@ package coterie.storage.log;
 import java.io.IOException;
 import java.util.List;
 
-/** Where the segments of one log stand. */
+/** The store that opens and creates the segments of one commit log. */
 public interface Segments {
 
     /** What a segment has room for, unless a single entry needs more. */

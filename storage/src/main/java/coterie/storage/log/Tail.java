@@ -8,15 +8,15 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * The entries of one run behind some number, as a start finds them.
+ * The log entries of one run after a given number, as found at start-up.
  *
- * <p>An entry is written when the one before it is synced. So the last of them may have been cut
- * short by a crash, and then was never acknowledged; but where one is missing before another that
- * is whole, the disk has lost what it had promised to keep.
+ * <p>An entry is written only after its predecessor is synced. A crash may therefore tear the last
+ * entry, which was then never acknowledged. A missing entry before an intact one means that the
+ * disk has lost synced data.
  */
 public final class Tail {
 
-    /** Where an entry stands. */
+    /** The location of an entry. */
     record Place(Segment segment, int at, Header header) {}
 
     private final NavigableMap<Long, Place> places;

@@ -1,10 +1,10 @@
 /**
- * A log of numbered entries in segments that are written out beforehand and used again and again,
- * so that a sync has to bring nothing but the entry to the disk.
+ * The commit log: numbered entries in preallocated, recycled segments, so that a sync has to write
+ * only the entry.
  *
- * <p>Read {@link coterie.storage.log.CommitLog}, {@link coterie.storage.log.Tail} for what a start
- * finds of it, {@link coterie.storage.log.Segment} for what it stands in, and {@code Header}. This
- * package knows neither files nor what the entries mean.
+ * <p>Start with {@link coterie.storage.log.CommitLog}. {@link coterie.storage.log.Tail} is what
+ * start-up recovers, {@link coterie.storage.log.Segment} stores the entries, and {@link Header}
+ * frames them. This package does not access files or interpret entries.
  */
 @NullMarked
 package coterie.storage.log;

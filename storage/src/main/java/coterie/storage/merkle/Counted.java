@@ -4,10 +4,11 @@ import coterie.ring.Key;
 import coterie.storage.version.Siblings;
 
 /**
- * What a stored record counts for.
+ * A stored record's contribution to a Merkle tree.
  *
- * @param copies the largest N that a write of the key asked for, at least 1: it names the tree
- * @param digest what is added to that tree
+ * @param copies the largest N that any write of the key requested, at least 1, which selects the
+ *     tree
+ * @param digest the digest that is added to that tree
  */
 public record Counted(int copies, VersionDigest digest) {
 

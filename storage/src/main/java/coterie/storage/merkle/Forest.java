@@ -7,14 +7,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Merkle trees of one shard: for each partition and each number of copies one, made when the
- * first record asks for it. What is asked for are the records of which <em>at least</em> so many
- * copies are kept, and that is the sum of some trees.
+ * The Merkle trees of one shard: one per partition and number of copies, created for its first
+ * record. A query covers the records with <em>at least</em> a given number of copies, so its result
+ * is the sum of several trees.
  *
- * <p>A replica at place i of a partition's preference list and one at place j have in common the
- * records of which more than max(i, j) copies are kept, counting places from 0.
+ * <p>The replicas at positions i and j of a preference list, counted from 0, share the records with
+ * more than max(i, j) copies.
  *
- * <p>Used by one thread at a time.
+ * <p>Not thread-safe.
  */
 public final class Forest {
 

@@ -3,12 +3,12 @@ package coterie.storage.merkle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The digests of one set of records, by ranges of the key hash: a node's is the sum of its
- * records', and so of its children's. To change a record adds a difference to each node on the path
- * from its leaf to the root; nothing is hashed again.
+ * An incremental Merkle tree over a set of records, divided by ranges of the key hash. A node's
+ * digest is the sum of its records' digests, and thus of its children's. Changing a record adds a
+ * difference to each node from its leaf to the root, without rehashing.
  *
- * <p>Memory comes with use, a group of {@value TreeShape#FAN_OUT} siblings at a time: nothing for
- * an empty tree, 74 KiB for a full one of 4,096 leaves. Not safe for threads.
+ * <p>Memory is allocated on demand, {@value TreeShape#FAN_OUT} sibling nodes at a time: none for an
+ * empty tree, and 74 KiB for a full tree with 4,096 leaves. Not thread-safe.
  */
 final class MerkleTree {
 

@@ -11,12 +11,12 @@ import java.nio.ByteOrder;
 import java.util.List;
 
 /**
- * MurmurHash3, its variant x64-128 with seed 0 (Appleby 2011, github.com/aappleby/smhasher,
- * MurmurHash3.cpp), over 64-bit words in the place of bytes: the words' bytes, the lowest first.
+ * MurmurHash3 x64-128 with seed 0 (Appleby 2011, github.com/aappleby/smhasher, MurmurHash3.cpp),
+ * computed over little-endian 64-bit words instead of bytes.
  *
- * <p>It takes the words as they come and allocates nothing. A hash that somebody can make collide
- * on purpose will do: nobody chooses the random incarnations in the dots, and two versions that
- * collided would hide a difference, never make one.
+ * <p>It processes the words as a stream, without allocating. A non-cryptographic hash is
+ * sufficient: an attacker cannot choose the random incarnations in the dots, and a collision could
+ * only hide a difference, never create one.
  */
 final class Murmur3 {
 

@@ -13,17 +13,16 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The trees of one partition, and which of their leaves are trusted.
+ * The Merkle trees of one partition, and the set of their leaves that are trusted.
  *
- * <p>A leaf that is not trusted counts nothing, but for the one that is just being computed anew:
- * it counts the records up to the <em>front</em>, the last one read. A change of a record behind
- * the front is counted at once, one before it when the front gets there; so the store may change
- * while its leaves are computed, in steps as small as one likes.
+ * <p>An untrusted leaf includes no records, except while it is being recomputed. It then includes
+ * the records up to the <em>front</em>, the last record read. A change to a record that the front
+ * has passed is applied immediately, and any other change when the front reaches it. Leaves can
+ * therefore be recomputed in arbitrarily small steps while the store changes.
  *
- * <p>A record that fails its checksum counts for nothing. Whoever meets one in a leaf that is
- * trusted cannot tell what it counted for, so the leaf is computed anew, and the record is
- * remembered as <em>left out</em>: it may be met again, and replaced in the end, without harm to
- * its leaf.
+ * <p>A corrupt record contributes nothing. If one is found in a trusted leaf, its former
+ * contribution is unknown, so the leaf is recomputed. The record is then remembered as <em>left
+ * out</em>, so that finding it again or replacing it does not invalidate the leaf.
  */
 final class PartitionTrees {
 

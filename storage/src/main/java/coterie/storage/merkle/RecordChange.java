@@ -5,11 +5,11 @@ import coterie.ring.PartitionId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A commit's change of one record, as the trees see it.
+ * A committed change to one record, as input for the Merkle trees.
  *
- * @param before what the record counted for, or null if there was none that could be read
- * @param after what it counts for now, or null if there is none any more
- * @param damaged whether there was a record before, which failed its checksum
+ * @param before the record's previous contribution, or null if it was missing or unreadable
+ * @param after its new contribution, or null if it was removed
+ * @param damaged whether the previous record failed its checksum
  */
 public record RecordChange(
         PartitionId partition,

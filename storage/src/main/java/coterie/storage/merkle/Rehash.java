@@ -3,16 +3,16 @@ package coterie.storage.merkle;
 import coterie.ring.PartitionId;
 
 /**
- * One bounded step that computes leaves anew from the stored records: the next records of those
- * leaves in a range that are not trusted.
+ * A request for one bounded step of recomputing Merkle tree leaves from the stored records. It
+ * reads the next records of the untrusted leaves in a range.
  *
- * @param partition whose leaves
- * @param firstLeaf the first of the range
- * @param lastLeaf the last of the range, itself in it
- * @param anew whether to distrust all leaves of the range first; only in the first step, else it
- *     never ends
- * @param maxRecords the most records of this step, 1 to {@value #MAX_RECORDS}
- * @param maxBytes after which the step ends, though it always reads one record
+ * @param partition the partition of the leaves
+ * @param firstLeaf the first leaf of the range
+ * @param lastLeaf the last leaf of the range, inclusive
+ * @param anew whether to mark all leaves of the range as untrusted first; set it only in the first
+ *     step, or the rehash never ends
+ * @param maxRecords the maximum number of records, 1 to {@value #MAX_RECORDS}
+ * @param maxBytes the size at which the step ends, although it always reads one record
  */
 public record Rehash(
         PartitionId partition,
@@ -47,11 +47,12 @@ public record Rehash(
     }
 
     /**
-     * What a step did.
+     * The result of one step.
      *
      * @param records records read
-     * @param bytes about how many bytes they take
-     * @param untrusted leaves of the range that are still not trusted: 0 when it is done
+     * @param bytes their approximate size
+     * @param untrusted the number of leaves in the range that are still untrusted; 0 when the
+     *     rehash is complete
      */
     public record Step(int records, long bytes, int untrusted) {}
 }

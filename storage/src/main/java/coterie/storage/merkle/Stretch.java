@@ -5,11 +5,11 @@ import coterie.ring.Key;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Neighbouring leaves that are being computed anew.
+ * A range of adjacent Merkle tree leaves that are being recomputed.
  *
- * @param firstLeaf the first of them
- * @param lastLeaf the last of them
- * @param range their hashes
- * @param after the key up to which the first one is counted already, or null if none of it is
+ * @param firstLeaf the first leaf
+ * @param lastLeaf the last leaf
+ * @param range the key hashes that the leaves cover
+ * @param after the last key already included in the first leaf, or null if there is none
  */
 public record Stretch(int firstLeaf, int lastLeaf, HashRange range, @Nullable Key after) {}

@@ -4,20 +4,21 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * The trees of one partition as a clean shutdown stores them.
+ * A snapshot of one partition's Merkle trees, as a clean shutdown stores it.
  *
- * @param leaves how many leaves a tree has
- * @param untrusted the leaves that are to be computed anew
- * @param digests the leaves that are not {@link VersionDigest#NONE}, by copies, then by leaf
+ * @param leaves the number of leaves per tree
+ * @param untrusted the leaves that must be recomputed
+ * @param digests the leaves that are not {@link VersionDigest#NONE}, sorted by copies and then by
+ *     leaf
  */
 public record TreeImage(int leaves, BitSet untrusted, List<LeafDigest> digests) {
 
     /**
-     * One leaf.
+     * The digest of one leaf.
      *
-     * @param copies whose tree
+     * @param copies the number of copies, which selects the tree
      * @param leaf the leaf's number
-     * @param digest the sum of its records
+     * @param digest the sum of its records' digests
      */
     public record LeafDigest(int copies, int leaf, VersionDigest digest) {}
 }

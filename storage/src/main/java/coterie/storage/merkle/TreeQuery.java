@@ -3,12 +3,12 @@ package coterie.storage.merkle;
 import coterie.ring.PartitionId;
 
 /**
- * Asks for one node of a tree.
+ * A request for one node of a Merkle tree.
  *
- * @param partition whose records
- * @param minCopies only records of which at least so many copies are kept, from 1
- * @param level from 0, the root
- * @param index from the left of the level
+ * @param partition the tree's partition
+ * @param minCopies the minimum number of copies of the records to include, at least 1
+ * @param level the node's level, where the root is 0
+ * @param index the node's index within its level, from the left
  */
 public record TreeQuery(PartitionId partition, int minCopies, int level, int index) {
 

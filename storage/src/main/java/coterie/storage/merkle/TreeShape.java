@@ -5,13 +5,13 @@ import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
 
 /**
- * How a partition's hashes are cut into the leaves of a tree: equal ranges, {@value #FAN_OUT}
- * children to a node. It follows from the number of partitions alone, so that all nodes of a
- * cluster have the same.
+ * The geometry of a Merkle tree: a partition's hashes are divided into equal leaf ranges, with
+ * {@value #FAN_OUT} children per node. It depends only on the number of partitions, so it is the
+ * same on all nodes of a cluster.
  *
- * <p>Levels are counted from the root, which is 0; a node's index from the left of its level.
+ * <p>The root is level 0, and the nodes of a level are indexed from the left.
  *
- * @param partitioner which hashes belong to a partition
+ * @param partitioner defines the hash range of each partition
  */
 public record TreeShape(Partitioner partitioner) {
 

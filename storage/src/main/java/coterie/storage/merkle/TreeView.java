@@ -3,13 +3,13 @@ package coterie.storage.merkle;
 import java.util.List;
 
 /**
- * One node of a tree as it was after a commit.
+ * The digests of one Merkle tree node and its children, as of a commit.
  *
- * @param commit the number of the last commit that it knows of
- * @param trusted whether every leaf of the whole partition is known to be that of the stored
- *     records; where it is not, the digests say nothing
+ * @param commit the number of the last commit included
+ * @param trusted whether every leaf of the partition is known to match the stored records; if not,
+ *     the digests are meaningless
  * @param own the digest of all records under the node
- * @param children those of its children, from the left; none for a leaf
+ * @param children the children's digests from left to right; empty for a leaf
  */
 public record TreeView(
         long commit, boolean trusted, VersionDigest own, List<VersionDigest> children) {}

@@ -5,22 +5,22 @@ import coterie.storage.version.Siblings;
 import java.util.Locale;
 
 /**
- * 128 bits that stand for which version of a key a replica holds: equal at two replicas exactly if
- * key, causal context, the siblings' dots and tombstone flags, and the number of copies are equal
- * (but for a chance of 2⁻¹²⁸).
+ * A 128-bit digest of the version of a key that a replica stores. Two digests are equal exactly if
+ * the key, the causal context, the siblings' dots and tombstone flags, and the number of copies are
+ * equal, except with probability 2⁻¹²⁸.
  *
- * <p>Values do not enter: a dot is issued once for ever, so that equal dots mean equal values, and
- * the cost does not grow with them.
+ * <p>Values are not hashed, so the cost is independent of their size. A dot is never reissued, so
+ * equal dots imply equal values.
  *
- * <p>Digests form a group under {@link #plus}, each half by itself modulo 2⁶⁴: the digest of a set
- * of records is the sum of theirs, in any order, and a record leaves it by {@link #minus}.
+ * <p>Digests form a group under {@link #plus}, which adds each half modulo 2⁶⁴. The digest of a set
+ * of records is the sum of their digests in any order, and {@link #minus} removes a record.
  *
- * <p>Two different sets with the same sum would hide a difference. Sums of digests that behave as
- * random numbers are equal by a chance of 2⁻¹²⁸. The known attack on additive hashes (Wagner's
- * generalised birthday, 2002) needs somebody who picks the digests of many records. A client picks
- * keys and values, but neither the random incarnations nor the counters in the dots, and it never
- * learns a digest. XOR would do as well, but a record that is counted twice by mistake would vanish
- * from it, and shows in a sum.
+ * <p>Two different sets with the same sum would hide a difference. For digests that behave
+ * randomly, the probability is 2⁻¹²⁸. The known attack on additive hashes (Wagner's generalised
+ * birthday, 2002) requires choosing the digests of many records. A client chooses keys and values,
+ * but not the random incarnations or the counters in the dots, and it never sees a digest. XOR
+ * would also work, but a record counted twice by mistake would cancel out, whereas a sum reveals
+ * it.
  *
  * @param high the first 64 bits
  * @param low the last 64 bits

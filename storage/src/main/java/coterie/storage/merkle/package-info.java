@@ -1,11 +1,11 @@
 /**
- * Merkle trees: what two replicas compare to find where they differ, at a cost that grows with the
- * differences and not with the records.
+ * The Merkle trees with which two replicas find their differences, at a cost that grows with the
+ * number of differences instead of the number of records.
  *
- * <p>Read {@link coterie.storage.merkle.VersionDigest}, {@link coterie.storage.merkle.TreeShape},
- * {@code MerkleTree}, {@code PartitionTrees}, then {@link coterie.storage.merkle.Forest}. Pure
- * values and plain objects of one thread; they know nothing of bytes on disk, transactions, peers
- * or time.
+ * <p>Reading order: {@link coterie.storage.merkle.VersionDigest}, {@link
+ * coterie.storage.merkle.TreeShape}, {@link MerkleTree}, {@link PartitionTrees}, {@link
+ * coterie.storage.merkle.Forest}. The classes are pure values or single-threaded objects. They are
+ * independent of disk formats, transactions, peers and time.
  */
 @NullMarked
 package coterie.storage.merkle;

@@ -9,7 +9,7 @@ import coterie.storage.codec.MalformedException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** Reads cells. */
+/** Reads and decodes cells from table rows. */
 public final class CellRows {
 
     private CellRows() {}

@@ -13,10 +13,10 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Rows that are changed and not yet committed. They lie over what is committed. */
+/** The uncommitted row changes, which shadow the committed rows. */
 public final class Changes {
 
-    /** By how much the hints of a target grow. */
+    /** The change in the number and size of a target's hints. */
     record Growth(long hints, long bytes, boolean removed) {
         static final Growth NONE = new Growth(0, 0, false);
     }

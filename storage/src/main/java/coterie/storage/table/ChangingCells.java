@@ -9,7 +9,10 @@ import coterie.storage.codec.CellCodec;
 import coterie.storage.codec.KeyCodec;
 import java.util.function.Supplier;
 
-/** The cells of a partition as an update changes them. Used by the shard's writer alone. */
+/**
+ * The implementation of {@link Cells} that buffers an update's changes to one partition. Only the
+ * shard's writer uses it.
+ */
 public final class ChangingCells implements Cells {
 
     private final Partitioner partitioner;

@@ -3,9 +3,10 @@ package coterie.storage.table;
 import coterie.storage.Change;
 
 /**
- * What is to become of one slot. Nothing is changed before it is carried out.
+ * The planned change to one slot, and the action that applies it. Nothing changes until the action
+ * runs.
  *
- * @param carryOut changes it, unless another step of the same commit is refused
+ * @param carryOut applies the change; it is not run if another step of the same commit is rejected
  */
 public record Decision(Change change, Runnable carryOut) {
 

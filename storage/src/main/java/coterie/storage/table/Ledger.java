@@ -17,13 +17,14 @@ import java.util.TreeMap;
 import java.util.function.LongSupplier;
 
 /**
- * What is committed in the side tables, summed up: the hints of each target, and all that is owed.
- * Immutable, so that any thread may look at it.
+ * A summary of the committed side tables: the hint counts per target, and all pending repairs. It
+ * is immutable, so any thread may read it.
  *
- * @param hints the targets that have any
- * @param owed each with the number of the commit that noted it last
- * @param heads where the oldest hint of a target stood last in the order. The next search begins
- *     there, or each commit would pass all delivered hints that LMDB still holds
+ * @param hints the counts of the targets that have hints
+ * @param owed the pending repairs, each with the number of the last commit that recorded it
+ * @param heads the last known position of each target's oldest hint in the order index. The next
+ *     search starts there; otherwise each commit would scan all delivered hints that are still in
+ *     LMDB
  */
 public record Ledger(
         SortedMap<NodeId, HintCount> hints, SortedMap<Owed, Long> owed, Map<NodeId, byte[]> heads) {

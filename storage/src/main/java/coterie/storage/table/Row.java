@@ -4,9 +4,9 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A row of a table as it will be, once it is committed.
+ * The pending value of a table row, or a marker that the row is removed.
  *
- * @param value its bytes, which nobody may change, or null where it is removed
+ * @param value the row's bytes, which must not be modified, or null if the row is removed
  */
 @SuppressWarnings("ArrayRecordComponent") // compared by nobody
 public record Row(byte @Nullable [] value) {

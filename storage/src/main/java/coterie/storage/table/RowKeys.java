@@ -8,7 +8,7 @@ import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.Output;
 import coterie.storage.codec.OwedCodec;
 
-/** The keys of rows. */
+/** Builds the keys of table rows. */
 public final class RowKeys {
 
     private RowKeys() {}

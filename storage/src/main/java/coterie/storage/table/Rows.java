@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** The rows of one moment that are committed. The buffers are good only until the next call. */
+/** A point-in-time view of table rows. Returned buffers are valid only until the next call. */
 public interface Rows {
 
     /** The value under a key, or null. */
@@ -41,7 +41,7 @@ public interface Rows {
     /** Counts and reports a row that cannot be read. */
     void damaged(Table table, MalformedException cause);
 
-    /** Looks at rows. */
+    /** Receives the rows of a scan. */
     @FunctionalInterface
     interface Visitor {
         /** Looks at one row, and says whether to go on. */

@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the side tables. */
+/** Reads the side tables, which a shard stores in addition to its records. */
 public final class SideReader {
 
     private static final byte[] ANY = {0};
@@ -50,7 +50,7 @@ public final class SideReader {
     /** In the place of the key that a row cannot tell, and of which no hint bears its number. */
     private static final Key UNKNOWN = Key.of("unknown", ANY);
 
-    /** Hears of hints that could not be read. */
+    /** A callback for hints that could not be read. */
     @FunctionalInterface
     public interface Unreadable {
         /**

@@ -25,22 +25,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one transaction does to the side tables, over what is committed there. Used by the shard's
- * writer alone.
+ * Applies one transaction's changes to the side tables, on top of their committed rows. Only the
+ * shard's writer uses it.
  *
- * <p>The hints of a target are bounded in bytes. One that may count towards a W is refused beyond
- * the bound, so that it does not count. Any other is dropped there, and the same transaction notes
- * that a comparison with its target is owed: a hint is never lost without a trace.
+ * <p>The hints for each target have a size limit. Beyond it, a hint that may count towards W is
+ * rejected, so that it does not count. Any other hint is dropped, and the same transaction records
+ * a pending repair with its target, so a hint is never lost silently.
  */
 public final class SideTransaction {
 
     /**
-     * What a transaction goes by.
+     * The parameters of a transaction.
      *
      * @param nowMillis this node's wall clock
-     * @param commit the number of the commit that will hold the transaction
-     * @param hintBytesPerTarget the most that the hints of a target may weigh
-     * @param keptIdle the most idle entries that a context keeps for good, see {@link Collect}
+     * @param commit the number of the commit that will contain the transaction
+     * @param hintBytesPerTarget the maximum size of the hints for one target
+     * @param keptIdle the maximum number of idle entries that a context keeps permanently; see
+     *     {@link Collect}
      */
     public record Terms(
             Partitioner partitioner,

@@ -3,7 +3,7 @@ package coterie.storage.table;
 import coterie.storage.codec.MalformedException;
 import java.util.List;
 
-/** A table of a shard. */
+/** The tables in which a shard stores its data. */
 public enum Table {
     /** By (partition, key hash, bucket, key), what this node holds as a replica. */
     RECORDS(0, "records"),

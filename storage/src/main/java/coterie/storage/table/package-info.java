@@ -1,10 +1,10 @@
 /**
- * What a shard keeps beside its records: hints for other nodes, the notes of what is owed, the
- * index of the records that hold nothing but tombstones, and cells.
+ * The side tables that a shard stores in addition to its records: hints for other nodes, pending
+ * repairs, the index of tombstone records, and cells.
  *
- * <p>Read {@link coterie.storage.table.Table}, {@link coterie.storage.table.SideTransaction},
- * {@link coterie.storage.table.Ledger}, {@link coterie.storage.table.ChangingCells}. Nothing here
- * knows where the {@link coterie.storage.table.Rows} stand.
+ * <p>Start with {@link coterie.storage.table.Table}, {@link coterie.storage.table.SideTransaction},
+ * {@link coterie.storage.table.Ledger} and {@link coterie.storage.table.ChangingCells}. This
+ * package is independent of where the {@link coterie.storage.table.Rows} are stored.
  */
 @NullMarked
 package coterie.storage.table;

@@ -1,12 +1,13 @@
 package coterie.storage.version;
 
 /**
- * Who issues dots: one stored record of one storage shard, for as long as neither forgets.
+ * The issuer of dots in a version vector: one stored record on one shard, for as long as neither
+ * loses state.
  *
- * <p>An actor is the pair of its shard's <em>incarnation</em> and of the record's <em>birth</em>. A
- * record that was created anew, and a shard that may have forgotten commits, therefore go on as a
- * new actor, so that a version vector entry never claims dots that its actor no longer knows (Riak
- * lost acknowledged writes that way, riak_kv#679).
+ * <p>An actor is the pair of the shard's <em>incarnation</em> and the record's <em>birth</em>. A
+ * recreated record, or a shard that may have lost commits, therefore continues as a new actor. A
+ * version vector entry thus never covers dots that its actor no longer knows (Riak lost
+ * acknowledged writes that way, riak_kv#679).
  *
  * @param incarnation the random 64-bit id of the shard, renewed whenever the shard may have lost a
  *     commit

@@ -7,15 +7,15 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * A set of dots: all that somebody has seen of one key.
+ * The set of dots that a client or replica has seen for one key.
  *
- * <p>It is a version vector (per actor: every dot up to a counter) and the single dots above it,
- * each exactly itself. A gap stays a gap: a vector with {@code a:18} would claim 17, which its
+ * <p>It consists of a version vector, which covers each actor's dots up to a counter, and single
+ * dots above it. Gaps are preserved: a vector entry {@code a:18} would also cover 17, which the
  * holder may never have seen.
  *
- * <p>Immutable. There is one canonical form, so that equal sets are equal objects and equal bytes:
- * both parts are sorted, no single dot is covered by the vector, and a single dot that is its
- * actor's birth stands in the vector, since nothing lies below it.
+ * <p>It is immutable and canonical, so equal sets have equal objects and equal bytes. Both parts
+ * are sorted, and the vector covers no single dot. An actor's birth dot is always stored in the
+ * vector, because no dot precedes it.
  */
 public final class CausalContext {
 

@@ -1,8 +1,9 @@
 package coterie.storage.version;
 
 /**
- * Two replicas hold the same context and different siblings, or different values under one dot:
- * damage that no correct history explains, and which must be raised rather than settled by chance.
+ * Signals that two replicas have the same context but different siblings, or different values for
+ * one dot. No correct history causes this, so it is reported as corruption instead of being
+ * resolved arbitrarily.
  */
 public final class DivergedException extends IllegalStateException {
 

@@ -3,12 +3,12 @@ package coterie.storage.version;
 import java.util.HexFormat;
 
 /**
- * The identity of one write: unique for ever (Preguiça et al., "Dotted Version Vectors", 2010).
+ * The globally unique identifier of one write (Preguiça et al., "Dotted Version Vectors", 2010).
  *
- * <p>Counters of an actor rise but are not consecutive: they come from the sequence of the whole
- * shard.
+ * <p>An actor's counters increase but are not consecutive, because the whole shard shares one
+ * sequence.
  *
- * @param actor who issued the dot
+ * @param actor the issuer of the dot
  * @param counter the actor's counter, at least the actor's birth
  */
 public record Dot(Actor actor, long counter) implements Comparable<Dot> {

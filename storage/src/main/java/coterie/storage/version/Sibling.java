@@ -3,10 +3,11 @@ package coterie.storage.version;
 /**
  * One of the concurrent values of a key.
  *
- * @param dot the write that made it
- * @param writtenAtMillis the coordinator's wall clock at the write, milliseconds since 1970: for
- *     people; where the last write wins its {@code HybridClock}, and decides what a reader is shown
- * @param value what was written
+ * @param dot the write that created it
+ * @param writtenAtMillis the coordinator's wall clock at the write, in milliseconds since 1970. It
+ *     is informational, except with last-write-wins, where it comes from the {@code HybridClock}
+ *     and decides which sibling a read returns
+ * @param value the written value
  */
 public record Sibling(Dot dot, long writtenAtMillis, Value value) {
 

@@ -8,15 +8,14 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that one replica knows of a key: the concurrent values that nothing has superseded, and a
- * causal context that covers every dot the replica has ever held.
+ * The state of a key on one replica: the concurrent values that have not been superseded, and a
+ * causal context that covers every dot that the replica has ever stored.
  *
- * <p>Immutable. {@link #merge} is commutative, associative and idempotent, so replicas that
- * exchange their siblings in any order and as often as they like end with the same ones (Preguiça
- * et al., "Dotted Version Vectors", 2010; Shapiro et al., "Conflict-free Replicated Data Types",
- * 2011, §3). It never resolves a conflict: only a client's write with a context that covers a
- * sibling removes it. What a reader is shown of a conflict is another matter, see {@link
- * #lastWritten}.
+ * <p>It is immutable. {@link #merge} is commutative, associative and idempotent, so replicas
+ * converge regardless of the order and repetition of their exchanges (Preguiça et al., "Dotted
+ * Version Vectors", 2010; Shapiro et al., "Conflict-free Replicated Data Types", 2011, §3). A merge
+ * never resolves a conflict: a sibling is removed only by a client's write whose context covers it.
+ * What a read returns for a conflict is a separate matter; see {@link #lastWritten}.
  */
 public final class Siblings {
 

@@ -1,8 +1,8 @@
 package coterie.storage.version;
 
 /**
- * The value of a delete. It is kept as a sibling, so that a delete travels and merges like any
- * other write.
+ * The marker of a delete. It is stored as a sibling, so that a delete replicates and merges like
+ * any other write.
  */
 public enum Tombstone implements Value {
     TOMBSTONE;

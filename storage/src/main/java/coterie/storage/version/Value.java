@@ -1,9 +1,6 @@
 package coterie.storage.version;
 
-/**
- * What a sibling carries: the bytes that a client stored, or the fact that a client deleted the
- * key.
- */
+/** The value of a sibling: either the content that a client stored, or a tombstone. */
 public sealed interface Value permits Content, Tombstone {
 
     /**

@@ -1,9 +1,10 @@
 /**
- * Causality: which write has seen which other, and what remains when replicas meet.
+ * Causality tracking with dotted version vectors: which writes supersede which, and how replicas
+ * merge.
  *
- * <p>Read {@link coterie.storage.version.Dot}, {@link coterie.storage.version.CausalContext}, then
- * {@link coterie.storage.version.Siblings}. Pure values; they know nothing of bytes, disks, clocks
- * or nodes.
+ * <p>Reading order: {@link coterie.storage.version.Dot}, {@link
+ * coterie.storage.version.CausalContext}, {@link coterie.storage.version.Siblings}. These are pure
+ * values, independent of encodings, disks, clocks and nodes.
  */
 @NullMarked
 package coterie.storage.version;
