@@ -8,8 +8,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bucket's ordinary keys. Siblings are merged when they are read, and the next write replaces
- * them.
+ * Reads and writes the ordinary keys of one bucket. A read merges the siblings, and the next write
+ * replaces them.
  */
 public final class Bucket<T> {
 

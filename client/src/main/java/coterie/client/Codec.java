@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Objects;
 
-/** How values of a type are stored. */
+/** Converts the values of a type to and from their stored bytes. */
 public record Codec<T>(
         String contentType, Conversion<T, byte[]> encoder, Conversion<byte[], T> decoder) {
 
@@ -21,7 +21,7 @@ public record Codec<T>(
                     text -> text.getBytes(UTF_8),
                     bytes -> new String(bytes, UTF_8));
 
-    /** From a value to its bytes, or back. */
+    /** A function that encodes or decodes a value. */
     @FunctionalInterface
     public interface Conversion<A, B> {
         B apply(A from) throws IOException;

@@ -14,7 +14,7 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** The JDK's HTTP clients. Their threads end by themselves once nobody refers to them. */
+/** Creates the JDK HTTP clients. Their threads exit once a client is no longer referenced. */
 final class Connections {
 
     private static final Duration CONNECT_PATIENCE = Duration.ofSeconds(3);
@@ -22,8 +22,8 @@ final class Connections {
     private Connections() {}
 
     /**
-     * Shared, and with an empty context, which spares a command the reading of the system's
-     * authorities.
+     * Holds the shared client for plain HTTP. Its empty SSL context avoids loading the system's CA
+     * certificates.
      */
     private static final class Plain {
         static final HttpClient CLIENT =

@@ -19,8 +19,8 @@ import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client of one cluster. It is immutable and safe from any thread; make one, and share it.
- * Nothing blocks, and futures fail with a {@link CoterieException}.
+ * A client for one cluster. It is immutable and thread-safe, so create one instance and share it.
+ * No method blocks, and futures fail with a {@link CoterieException}.
  */
 public final class Coterie {
 
@@ -43,7 +43,7 @@ public final class Coterie {
         return new Builder(List.of(urls));
     }
 
-    /** How a client connects. */
+    /** Configures and builds a client. */
     public static final class Builder {
 
         private final List<String> urls;

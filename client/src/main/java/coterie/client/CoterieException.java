@@ -2,7 +2,7 @@ package coterie.client;
 
 import org.jspecify.annotations.Nullable;
 
-/** A request has failed: the cluster answered with a problem, or nobody answered. */
+/** Signals that a request failed: the cluster returned an error, or no node responded. */
 public final class CoterieException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

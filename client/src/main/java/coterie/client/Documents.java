@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads the values that stand in the API's documents, to the byte. */
+/** Extracts the exact bytes of the values embedded in the API's JSON documents. */
 final class Documents {
 
     /**

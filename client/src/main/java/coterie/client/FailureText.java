@@ -17,7 +17,9 @@ import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** Why a node did not respond, in the user's terms. The JDK's messages describe its internals. */
+/**
+ * Describes for the user why a node did not respond. The JDK's own messages describe its internals.
+ */
 final class FailureText {
 
     private FailureText() {}

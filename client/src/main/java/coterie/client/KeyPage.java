@@ -10,9 +10,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keys in the order of their bytes.
+ * One page of a key listing, in byte order.
  *
- * @param next to be given as {@code after} for the next page; null on the last one
+ * @param next the value to pass as {@code after} for the next page, or null on the last page
  */
 public record KeyPage(List<String> keys, @Nullable String next) {
 

@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/** A lock that was taken. It runs out unless it is renewed within its time. */
+/** An acquired lock. It expires unless it is renewed within its time to live. */
 public final class Lock {
 
     private final Coterie client;

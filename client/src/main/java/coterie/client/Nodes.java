@@ -28,7 +28,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLHandshakeException;
 
-/** Sends requests to the nodes in turn, and again where that can do no harm. */
+/** Sends requests to the nodes in round-robin order, and retries them when that is safe. */
 final class Nodes {
 
     /** How long a node that did not answer is passed over. */
@@ -89,7 +89,7 @@ final class Nodes {
                         TimeUnit.MILLISECONDS));
     }
 
-    /** One request through all its attempts. */
+    /** One request, across all its attempts. */
     private final class Call {
 
         private final Request request;

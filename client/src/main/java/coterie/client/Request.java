@@ -8,9 +8,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request of the HTTP API.
+ * A request to the HTTP API.
  *
- * @param target path and query, escaped
+ * @param target the escaped path and query
  */
 @SuppressWarnings("ArrayRecordComponent") // compared by nobody
 public record Request(String method, String target, Map<String, String> headers, byte[] body) {

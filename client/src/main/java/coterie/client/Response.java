@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A node's answer. For one thread at a time. */
+/** A node's HTTP response. Not thread-safe. */
 public final class Response {
 
     private final HttpResponse<InputStream> answer;

@@ -13,8 +13,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bucket's strong keys. Each write has an id of its own, so it is sent again safely where its
- * answer is lost.
+ * Reads and writes the strong keys of one bucket. Each write has a unique request id, so it is
+ * safely retried if its response is lost.
  */
 public final class StrongBucket<T> {
 

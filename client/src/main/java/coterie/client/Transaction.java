@@ -7,8 +7,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Changes of several strong keys that take effect together, if each key is as it was seen. For one
- * thread at a time.
+ * A set of changes to strong keys that commit atomically, provided that no key has changed since it
+ * was read. Not thread-safe.
  */
 public final class Transaction {
 

@@ -1,6 +1,7 @@
 /**
- * The Java client. Begin at {@link Coterie}; {@link Bucket} has ordinary keys, {@link StrongBucket}
- * and {@link Transaction} strong ones. It knows the HTTP API and nothing of the server.
+ * The Java client. Start with {@link Coterie}. {@link Bucket} accesses ordinary keys, and {@link
+ * StrongBucket} and {@link Transaction} access strong keys. The client depends only on the HTTP
+ * API, not on server code.
  */
 @NullMarked
 package coterie.client;
