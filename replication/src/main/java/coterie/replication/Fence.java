@@ -13,14 +13,13 @@ import java.util.Deque;
 import java.util.function.BiConsumer;
 
 /**
- * Which requests a replica serves that come from nodes of another epoch.
+ * Serves, delays or rejects a peer's request according to its ring epoch.
  *
- * <p>Rings of neighbouring epochs get on with each other: every quorum of reads of the one meets
- * every quorum of writes of the other. Further apart they need not, so a request that is older by
- * more is refused, and whoever is refused fetches the ring and asks again by that. A request that
- * is newer says that this node is behind: it fetches the ring, and the request waits for it unless
- * it is for a neighbour. Two replicas are compared by the same ring alone; they see to that
- * themselves.
+ * <p>Rings of adjacent epochs are compatible: every read quorum of one intersects every write
+ * quorum of the other. Rings further apart need not be, so a request that is more than one epoch
+ * old is rejected. Its sender then fetches the ring and retries. A request from a newer epoch shows
+ * that this node is behind. The node fetches the ring, and the request waits for it unless the
+ * adjacent ring can serve it. Anti-entropy repair needs equal epochs, and checks that itself.
  */
 final class Fence {
 

@@ -70,14 +70,14 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A whole database node, apart from its sockets, files and threads.
+ * A complete database node, without its sockets, files and threads.
  *
- * <p>It routes each request and message to the shard that has its key. The roles that exist once
- * for each node (failure detection, the metadata log, ring changes and rollback detection) run on
- * the first shard. Its methods may be called from any thread, unless they say otherwise.
+ * <p>It routes each request and message to the shard that owns the key. The roles that exist once
+ * per node (failure detection, the metadata log, ring changes and rollback detection) run on the
+ * first shard. Methods may be called from any thread, unless they say otherwise.
  *
- * <p>A node that was stopped by its process's death leaves nothing to clean up; there is therefore
- * no way to stop one but to drop it, with its environments.
+ * <p>A node needs no clean-up after its process dies, so it has no stop method. To stop it, discard
+ * it together with its environments.
  */
 public final class Node
         implements NodePort, KeyValueStore, StrongKeys, ClusterView, ClusterChanges, PeerListener {
@@ -99,7 +99,7 @@ public final class Node
     private volatile View view;
     private volatile Epoch adopted;
 
-    /** What the cluster agreed on, and what that comes to for requests. */
+    /** The cluster metadata, and the topology that requests derive from it. */
     private record View(AgreedState agreed, Topology topology) {
         static View of(AgreedState agreed) {
             return new View(agreed, agreed.membership().topology());

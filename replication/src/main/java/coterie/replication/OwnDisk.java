@@ -12,11 +12,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out on which disk this node keeps what it promises about strong keys. The disk's id stands
- * with them, in every partition, so that it is lost where they are; and where some have lost it,
- * the whole node gets another.
+ * Reads or assigns the id of the disk that stores this node's promises for strong keys. The id is
+ * stored in every partition beside the promises, so that both are lost together. If some partitions
+ * have lost it, the whole node gets a new id.
  *
- * <p>On the first shard's mailbox.
+ * <p>Runs on the first shard's mailbox.
  */
 final class OwnDisk {
 

@@ -14,8 +14,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's shards as those of its parts see them that care for the node as a whole. On the first
- * shard's mailbox.
+ * Presents a node's shards as one unit to the node-wide roles. Runs on the first shard's mailbox.
  */
 final class OwnShards implements RingPort, RollbackPort {
 

@@ -14,10 +14,10 @@ import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 
 /**
- * Tells which members this node can reach, by gossip and by the transport's word that a connection
- * broke. It orders whom to ask first and decides nothing else.
+ * Tracks which members this node can reach, from gossip and from the transport's reports of lost
+ * connections. It only decides which nodes are tried first.
  *
- * <p>Runs on its shard's mailbox; only the queries may be made from any thread.
+ * <p>Runs on its shard's mailbox. Only the queries may be called from any thread.
  */
 final class Reachability implements GossipPort, GossipListener {
 

@@ -4,7 +4,7 @@ import coterie.replication.shard.RepairSettings;
 import coterie.replication.shard.ShardContext;
 import java.util.function.IntConsumer;
 
-/** Begins the rounds of anti-entropy of all shards together, at intervals and when asked to. */
+/** Starts anti-entropy rounds on all shards together, periodically and on demand. */
 final class Rounds {
 
     private static final long NANOS_PER_MILLI = 1_000_000;

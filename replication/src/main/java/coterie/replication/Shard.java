@@ -30,11 +30,11 @@ import coterie.ring.PartitionId;
 import java.util.List;
 
 /**
- * One shard of a node: builds the roles that serve some of its partitions, and brings each message
- * to the one that it concerns.
+ * One shard of a node. It creates the roles that serve the shard's partitions, and dispatches each
+ * message to its role.
  *
- * <p>Runs on its mailbox alone and shares nothing that changes with other shards, so nothing here
- * needs a lock.
+ * <p>It runs only on its mailbox and shares no mutable state with other shards, so it needs no
+ * locks.
  */
 public final class Shard {
 

@@ -3,9 +3,9 @@ package coterie.replication.agreed;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a member is found.
+ * The network addresses of a member.
  *
- * @param peer by other nodes
- * @param http by clients, or null for a founder that has not said so yet
+ * @param peer the address for other nodes
+ * @param http the address for clients, or null if an initial member has not announced it yet
  */
 public record Address(HostPort peer, @Nullable HostPort http) {}

@@ -18,8 +18,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of an {@link AgreedState} and of a {@link Command}. Equal states have equal bytes. They
- * are stored and sent, each behind a version of its own.
+ * Encodes and decodes {@link AgreedState} and {@link Command}, for storage and for messages. Equal
+ * states have equal encodings. Each of the two has its own format version.
  */
 @SuppressWarnings("EnumOrdinal") // the enums promise to be appended to only
 public final class AgreedCodec {

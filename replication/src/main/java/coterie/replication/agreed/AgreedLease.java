@@ -1,9 +1,9 @@
 package coterie.replication.agreed;
 
 /**
- * The length of ring leases on which the cluster has agreed.
+ * The length of ring leases, as recorded in the cluster metadata.
  *
- * @param heldNanos how long a member may count on a lease
+ * @param heldNanos how long a member may rely on a lease
  * @param awaitedNanos how long a leader waits for a silent member. After the lease was shortened,
  *     it stays longer until no member can still hold a longer lease
  */

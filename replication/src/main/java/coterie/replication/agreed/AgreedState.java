@@ -20,17 +20,17 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All on which the cluster agrees, after some number of commands: an immutable value, a pure
- * function of the founding state and the commands, and so the same at every node that has heard as
- * many.
+ * The cluster metadata after some prefix of the metadata log. It is immutable and a pure function
+ * of the initial state and the commands, so all nodes that have applied the same prefix have the
+ * same value.
  *
  * @param membership the members and the ring
- * @param addresses where the members are found; those who come or go among them
- * @param buckets the properties of the buckets for which they were set
- * @param id the cluster's own one, random, so that no other cluster has it, or null until it is
- *     agreed on: founders begin with nothing in common but the list that they were given
- * @param strong what concerns strong keys
- * @param credentials by name; while there are none, everybody may do everything
+ * @param addresses the addresses of the members, including those that are joining or leaving
+ * @param buckets the properties of each configured bucket
+ * @param id the cluster's unique random id, or null until it is committed: the initial members
+ *     share only the member list that they were given
+ * @param strong the metadata of strong keys
+ * @param credentials by name; while there are none, access is unrestricted
  * @param lease null until the first command that version 0.2.0 does not understand
  */
 public record AgreedState(

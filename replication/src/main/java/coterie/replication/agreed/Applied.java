@@ -4,9 +4,9 @@ import coterie.ring.Verdict;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What has come of a command: the same at every node.
+ * The result of applying a command, which is the same on every node.
  *
- * @param state what holds after it
- * @param rejected why it has changed nothing, or null if it was granted
+ * @param state the metadata after the command
+ * @param rejected why the command changed nothing, or null if it was accepted
  */
 public record Applied(AgreedState state, Verdict.@Nullable Rejected rejected) {}

@@ -9,21 +9,19 @@ import coterie.ring.RingChange;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An entry of the log on which the cluster agrees. What it comes to depends on what stands before.
- */
+/** An entry of the metadata log. Its effect depends on the entries before it. */
 public sealed interface Command {
 
     /**
-     * Begins a change of the ring.
+     * Begins a ring change.
      *
-     * @param address of the node that the change makes a member, or null where it makes none
+     * @param address of the node that the change adds, or null if it adds none
      */
     record Begin(RingChange change, @Nullable Address address) implements Command {}
 
     /**
-     * Begins the change that gives a member another weight, another zone, or both. What is not
-     * named stays as it is when the command is applied: whoever asked may have been behind.
+     * Begins a ring change that sets a member's weight, zone or both. An omitted attribute keeps
+     * the value that it has when the command is applied, because the proposer's view may be stale.
      *
      * @param weight or null to keep the member's
      * @param zone or null to keep the member's
@@ -68,7 +66,8 @@ public sealed interface Command {
     }
 
     /**
-     * Sets the length of ring leases. The same length again says that no longer lease remains.
+     * Sets the length of ring leases. Repeating the same length declares that all longer leases
+     * have expired.
      *
      * @param at the epoch for which the leader decided this; in any other the command does nothing
      */
@@ -83,19 +82,19 @@ public sealed interface Command {
     }
 
     /**
-     * Takes the next step of the change under way.
+     * Takes the next step of the ring change in progress.
      *
      * @param from the epoch that is to end; if it has ended, the command does nothing
      */
     record Advance(Epoch from) implements Command {}
 
-    /** Undoes the change under way. */
+    /** Cancels the ring change in progress. */
     record Cancel() implements Command {}
 
     /**
      * Sets all properties of a bucket.
      *
-     * @param forgets whether each earlier n is of no account from now on
+     * @param forgets whether the bucket's earlier values of n are ignored from now on
      */
     record SetBucket(String bucket, BucketProperties properties, boolean forgets)
             implements Command {
@@ -107,53 +106,54 @@ public sealed interface Command {
     }
 
     /**
-     * A member has dropped what it had to drop.
+     * Records that a member has dropped the data that it had to drop.
      *
-     * @param since the epoch since which it had to
+     * @param since the epoch in which the drop became due
      */
     record Dropped(NodeId member, Epoch since) implements Command {}
 
-    /** A member is found elsewhere. */
+    /** Changes a member's address. */
     record Relocate(NodeId member, Address address) implements Command {}
 
     /**
-     * The log has begun a new generation.
+     * Records that the log has begun a new generation.
      *
-     * @param epoch from which the ring goes on: far above any to which those who were given up may
-     *     have come without the others
+     * @param epoch the epoch at which the ring continues, far above any that the removed members
+     *     can have reached on their own
      */
     record GoOn(Epoch epoch) implements Command {}
 
     /**
-     * Gives the cluster an id of its own, if it has none. Programs of the first version pass it
-     * over, so it is proposed only where no member runs one.
+     * Sets the cluster's unique id, if it has none. The first release ignores this command, so it
+     * is proposed only if no member runs that release.
      */
     record Identify(ClusterId id) implements Command {}
 
     /**
-     * A member has this disk. If it had another one before, a new epoch begins: the member has
-     * forgotten what it promised, and a new epoch voids the promises of all earlier ones.
+     * Registers a member's disk. If it replaces another disk, a new epoch begins: the member has
+     * lost its promises, and a new epoch voids all earlier promises.
      *
-     * @param disk its id
+     * @param disk the disk's id
      */
     record SetDisk(NodeId member, long disk) implements Command {}
 
     /**
-     * Says how many primaries strong keys have, unless that is agreed on. Programs without strong
-     * keys pass it over, so it is proposed only where no member runs one.
+     * Sets the number of primaries of strong keys, unless it is already set. Releases without
+     * strong keys ignore this command, so it is proposed only if no member runs one.
      */
     record SetStrongCopies(int copies) implements Command {}
 
     /**
-     * Lets strong keys that have lost too many replicas go on from what is left, in a new epoch.
+     * Lets strong keys that have lost too many replicas continue from the remaining ones, in a new
+     * epoch.
      *
      * @param at the epoch in which the operator saw the loss
      */
     record AcceptLoss(Epoch at) implements Command {}
 
-    /** Lets somebody in. From the first one on, nobody else is. */
+    /** Adds a credential. The first one turns on access control. */
     record AddCredential(Credential credential) implements Command {}
 
-    /** Lets somebody in no more. */
+    /** Revokes a credential. */
     record RevokeCredential(String name) implements Command {}
 }

@@ -8,10 +8,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Somebody who may use the cluster.
+ * A named identity that may access the cluster, with its grants.
  *
- * @param hash of its token; empty where a client's certificate with this common name stands for it,
- *     and for {@link #ANONYMOUS}
+ * @param hash of its access token; empty if a client certificate with this common name identifies
+ *     it, and for {@link #ANONYMOUS}
  */
 public record Credential(String name, String hash, List<Grant> grants) {
 

@@ -8,13 +8,13 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The disk on which a member keeps what it has promised. Another one has forgotten all that.
+ * The registered disk on which a member stores its promises. A replacement disk has lost them all.
  *
- * @param id drawn at random for each disk
- * @param replacedAt the epoch that began when this disk took the place of another, or null for the
- *     first one of which the log was told
- * @param arrivals the epoch in which the member became a primary of a partition's strong keys,
- *     where that was after it got this disk
+ * @param id random for each disk
+ * @param replacedAt the epoch that began when this disk replaced another, or null for the member's
+ *     first registered disk
+ * @param arrivals the epoch in which the member became a primary of a partition's strong keys, if
+ *     that was after it got this disk
  */
 public record Disk(long id, @Nullable Epoch replacedAt, SortedMap<PartitionId, Epoch> arrivals) {
 

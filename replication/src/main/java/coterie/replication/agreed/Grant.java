@@ -4,9 +4,9 @@ import coterie.ring.Key;
 import java.util.Locale;
 
 /**
- * A role on some buckets.
+ * A role on the buckets that match a pattern.
  *
- * @param buckets a bucket's name, in which {@code *} stands for any characters
+ * @param buckets a bucket name, in which {@code *} matches any characters
  */
 public record Grant(Role role, String buckets) {
 
@@ -16,7 +16,7 @@ public record Grant(Role role, String buckets) {
      */
     public static final String ALL = "*";
 
-    /** Each may do all that those before it may. */
+    /** An access level. Each includes the rights of those before it. */
     public enum Role {
         READ,
         WRITE,

@@ -1,10 +1,9 @@
 package coterie.replication.agreed;
 
 /**
- * Where a node listens.
+ * A host and port on which a node listens.
  *
- * @param host a name or an address of 1 to 255 characters; an IPv6 address stands without brackets
- *     here
+ * @param host a name or an address of 1 to 255 characters; an IPv6 address has no brackets
  * @param port 0 to 65,535, where 0 lets the system choose
  */
 public record HostPort(String host, int port) {

@@ -19,7 +19,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** The bytes of a {@link Membership} and its parts. */
+/** Encodes and decodes a {@link Membership} and its parts. */
 @SuppressWarnings("EnumOrdinal") // the enums promise to be appended to only
 final class MembershipCodec {
 

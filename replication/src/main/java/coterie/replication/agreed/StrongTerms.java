@@ -12,11 +12,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the cluster has agreed on about strong keys.
+ * The part of the cluster metadata that concerns strong keys.
  *
- * @param copies how many primaries each has, or 0 until every member runs a program that has them
- * @param disks those of the members that have registered theirs, which they do once a client has
- *     asked for a strong key
+ * @param copies the number of primaries of each key, or 0 until every member supports strong keys
+ * @param disks the registered disks; members register them after the first client request for a
+ *     strong key
  * @param lossAcceptedAt the epoch that began when an operator last accepted a loss, or null
  */
 public record StrongTerms(

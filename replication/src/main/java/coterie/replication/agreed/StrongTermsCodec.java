@@ -11,7 +11,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of {@link StrongTerms}. Nothing happens at epoch 0, which therefore stands for none.
+ * Encodes and decodes {@link StrongTerms}. Nothing happens at epoch 0, so 0 encodes an absent
+ * epoch.
  */
 final class StrongTermsCodec {
 

@@ -1,10 +1,10 @@
 /**
- * On what the cluster agrees: its members and their ring, where they are found, which disks they
- * have, and the properties of buckets; and the commands that change it.
+ * The cluster metadata (members, ring, addresses, disks and bucket properties), and the commands
+ * that change it.
  *
- * <p>Read {@link coterie.replication.agreed.AgreedState}, then {@link
- * coterie.replication.agreed.Command}. All of it are values and pure functions. How agreement is
- * reached is not known here.
+ * <p>Start with {@link coterie.replication.agreed.AgreedState}, then {@link
+ * coterie.replication.agreed.Command}. The package has only values and pure functions, and is
+ * independent of the consensus protocol.
  */
 @NullMarked
 package coterie.replication.agreed;

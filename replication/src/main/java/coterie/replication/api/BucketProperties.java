@@ -3,19 +3,20 @@ package coterie.replication.api;
 import coterie.storage.StoredRecord;
 
 /**
- * What holds for a bucket's requests that do not say otherwise.
+ * A bucket's settings, which apply unless a request overrides them.
  *
- * @param n replicas of a key, 1 to 9; more than the members counts as their number
+ * @param n replicas of a key, 1 to 9, capped at the number of members
  * @param r replies that a read needs
  * @param w acknowledgements that a write needs
- * @param kind whether fallbacks may stand in for primaries
- * @param conflict what becomes of concurrent values
- * @param earlierN each other n that it has had, by whose majorities values may have been written
+ * @param kind whether fallbacks may replace primaries
+ * @param conflict how concurrent values are resolved
+ * @param earlierN the bucket's previous values of n, with whose majorities values may have been
+ *     written
  */
 public record BucketProperties(
         int n, Count r, Count w, Quorum.Kind kind, Conflict conflict, CopyCounts earlierN) {
 
-    /** What becomes of concurrent values. The ordinals are stored: append only. */
+    /** How concurrent values are resolved. The ordinals are stored: append only. */
     public enum Conflict {
         /** They are kept side by side until a client settles it. */
         SIBLINGS,

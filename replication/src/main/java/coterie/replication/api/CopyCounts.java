@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * A set of values of N.
+ * A set of replication factors (values of N).
  *
- * @param bits has bit n set for each n; stored and sent so
+ * @param bits has bit n set for each n; this is also the stored and transmitted form
  */
 public record CopyCounts(int bits) {
 

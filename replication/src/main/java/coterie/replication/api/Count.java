@@ -1,12 +1,12 @@
 package coterie.replication.api;
 
-/** How many replicas R or W asks for, before N is known. */
+/** A requested R or W, before it is resolved against N. */
 public sealed interface Count {
 
     /** As many as N makes of it. */
     int of(int n);
 
-    /** A number; more than N is an error. */
+    /** A fixed number. More than N is an error. */
     record Exactly(int value) implements Count {
         @Override
         public int of(int n) {
@@ -14,7 +14,7 @@ public sealed interface Count {
         }
     }
 
-    /** A word, which fits any N. */
+    /** A symbolic count, which is valid for any N. */
     enum Word implements Count {
         ONE {
             @Override

@@ -6,12 +6,12 @@ import coterie.ring.Target;
 import java.util.List;
 
 /**
- * On what an answer rests.
+ * The replicas that responded to a request.
  *
- * @param replicas the nodes whose replies or acknowledgements were in hand, in the order in which
- *     they came, each fallback with the primary for which it stood in
+ * @param replicas the nodes that had replied or acknowledged, in order of arrival, each fallback
+ *     with the primary that it replaced
  * @param required how many the request needed
  * @param coordinator the node that coordinated
- * @param epoch the ring that it went by
+ * @param epoch the ring epoch that the coordinator used
  */
 public record Evidence(List<Target> replicas, int required, NodeId coordinator, Epoch epoch) {}

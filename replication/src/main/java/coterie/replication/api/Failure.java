@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Ways in which any request of a client can fail. */
+/** The failures that any client request can end with. */
 public sealed interface Failure
         extends ReadOutcome,
                 WriteOutcome,
@@ -17,12 +17,12 @@ public sealed interface Failure
                 SnapshotOutcome {
 
     /**
-     * Too few replicas answered, or the quorum has become impossible, or a read's context was not
-     * reached.
+     * Too few replicas responded, the quorum became impossible, or a read did not reach its
+     * context.
      *
-     * @param required how many had to answer
+     * @param required how many had to respond
      * @param received how many did
-     * @param replicas what became of each
+     * @param replicas the result at each replica
      * @param outcome for a write, whether it may have been applied; {@link Outcome#NOTHING_DONE}
      *     for a read
      */
@@ -43,7 +43,7 @@ public sealed interface Failure
         }
     }
 
-    /** What a failed request may have left behind. The ordinals go over the wire: append only. */
+    /** The possible effect of a failed request. The ordinals go over the wire: append only. */
     enum Outcome {
         NOTHING_DONE,
         /** The write may surface later, and is never undone. */
@@ -51,13 +51,13 @@ public sealed interface Failure
     }
 
     /**
-     * What became of one replica's part.
+     * The result of a request at one replica.
      *
-     * @param replica a primary, or the fallback that stood in for it
+     * @param replica a primary, or the fallback that replaced it
      */
     record ReplicaReport(Target replica, ReplicaState state) {}
 
-    /** How a replica stood when the request ended. The ordinals go over the wire: append only. */
+    /** A replica's state when the request ended. The ordinals go over the wire: append only. */
     enum ReplicaState {
         OK,
         /** It was asked and has not answered in time. */
@@ -104,16 +104,18 @@ public sealed interface Failure
     record NotReady(String reason) implements Failure {}
 
     /**
-     * The node's lease on the ring has run out, so that it does not know whether the ring is still
-     * that of the cluster. Strict requests end so; for a write, nothing was done.
+     * The node's ring lease has expired, so its ring may be stale. Strict requests fail this way. A
+     * write had no effect.
      *
-     * @param node which has no lease
+     * @param node the node without a lease
      */
     record NoLease(NodeId node) implements Failure {}
 
     /** The member that was asked for by name is not one of the cluster. */
     record UnknownMember(NodeId node) implements Failure {}
 
-    /** The time was up at a strong key that transactions held; a write's outcome is unknown. */
+    /**
+     * The request timed out on a strong key that transactions held. A write's outcome is unknown.
+     */
     record Contended(Key key) implements Failure {}
 }

@@ -8,12 +8,12 @@ import org.jspecify.annotations.Nullable;
  * A client's read.
  *
  * @param key the key
- * @param atLeast what the answer must include, or null
+ * @param atLeast the context that the response must include, or null
  * @param n the N asked for, or null for the bucket's
  * @param r the R asked for, or null for the bucket's
  * @param kind the kind of quorum asked for, or null for the bucket's
- * @param timeoutNanos after which the request fails, from when the node takes it
- * @param trace that follows it, or null
+ * @param timeoutNanos the timeout, counted from when the node accepts the request
+ * @param trace records the request's steps, or null
  */
 public record GetRequest(
         Key key,

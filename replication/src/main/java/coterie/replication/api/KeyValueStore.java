@@ -5,10 +5,10 @@ import coterie.ring.NodeId;
 import java.util.function.Consumer;
 
 /**
- * What a client can ask of any node.
+ * The client operations on ordinary keys, which any node serves.
  *
- * <p>Safe to call from any thread: each call goes to the mailbox of the shard that has the key, and
- * its listener is called there, exactly once, while the process lives.
+ * <p>Thread-safe. Each call is posted to the mailbox of the shard that owns the key. Its listener
+ * is called there exactly once, unless the process dies.
  */
 public interface KeyValueStore {
 

@@ -3,7 +3,7 @@ package coterie.replication.api;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** How a client's listing ended. */
+/** The result of a client's key listing. */
 public sealed interface ListOutcome permits ListOutcome.Listed, Failure {
 
     /**

@@ -3,15 +3,15 @@ package coterie.replication.api;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's wish for the keys of a bucket, in byte order.
+ * A client's request to list the keys of a bucket in byte order.
  *
  * @param bucket the bucket
- * @param prefix with which the keys begin, empty for all
+ * @param prefix the prefix of the keys, empty for all
  * @param after the key after which to begin, or null
- * @param limit the most keys of the answer, 1 to {@link #MAX_LIMIT}
- * @param r how many replicas of each key must have their say, all where that is more than there
- *     are; null where any one will do, whatever it may have missed
- * @param timeoutNanos after which the request fails
+ * @param limit the maximum number of keys, 1 to {@link #MAX_LIMIT}
+ * @param r how many replicas of each key must respond, capped at their number; null if any one is
+ *     enough, even a stale one
+ * @param timeoutNanos the timeout
  */
 @SuppressWarnings("ArrayRecordComponent") // a request, compared by nobody
 public record ListRequest(

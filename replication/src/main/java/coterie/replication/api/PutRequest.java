@@ -6,18 +6,18 @@ import coterie.storage.version.Value;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's write, or its delete where the value is a tombstone.
+ * A client's write, or a delete if the value is a tombstone.
  *
  * @param key the key
  * @param value what to store
  * @param seen the client's context, or null for none
- * @param latestMillis the greatest write time that its client has seen, or null where it was told
- *     none; of account only where the last write wins
+ * @param latestMillis the greatest write time that the client has seen, or null; used only with
+ *     last-write-wins
  * @param n the N asked for, or null for the bucket's
  * @param w the W asked for, or null for the bucket's
  * @param kind the kind of quorum asked for, or null for the bucket's
- * @param timeoutNanos after which the request fails, from when the node takes it
- * @param trace that follows it, or null
+ * @param timeoutNanos the timeout, counted from when the node accepts the request
+ * @param trace records the request's steps, or null
  */
 public record PutRequest(
         Key key,

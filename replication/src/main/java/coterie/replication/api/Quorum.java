@@ -3,15 +3,15 @@ package coterie.replication.api;
 import coterie.storage.StoredRecord;
 
 /**
- * A request's N and its R or W, settled: both within their bounds.
+ * A request's N and its R or W, resolved to numbers within their bounds.
  *
  * @param n how many replicas the key has for this request, 1 to the number of members, 9 at most
- * @param required how many of them must answer, 1 to n
- * @param kind who may answer
+ * @param required how many of them must respond, 1 to n
+ * @param kind whose responses count
  */
 public record Quorum(int n, int required, Kind kind) {
 
-    /** Whose answers count. */
+    /** Which nodes count towards a quorum. */
     public enum Kind {
         /** The primaries' alone. */
         STRICT,

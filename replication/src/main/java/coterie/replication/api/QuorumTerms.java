@@ -4,15 +4,15 @@ import coterie.storage.StoredRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a request asks for, before it is known how many members there are: they may become more or
- * fewer while it is under way.
+ * The quorum that a request asks for, before it is resolved against the number of members. That
+ * number can change while the request is in flight.
  *
- * @param n how many replicas the key shall have, 1 to {@value StoredRecord#MAX_COPIES}; where there
- *     are fewer members, that many for now
- * @param count how many of them must answer
- * @param kind who may answer
- * @param earlierN by each of which a majority must answer, too: two of the first three and three of
- *     five need not meet
+ * @param n the number of replicas of the key, 1 to {@value StoredRecord#MAX_COPIES}, capped at the
+ *     current number of members
+ * @param count how many of them must respond
+ * @param kind whose responses count
+ * @param earlierN other values of N, of each of which a majority must also respond: two of the
+ *     first three nodes and three of five need not intersect
  */
 public record QuorumTerms(int n, Count count, Quorum.Kind kind, CopyCounts earlierN) {
 

@@ -4,16 +4,16 @@ import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import org.jspecify.annotations.Nullable;
 
-/** How a client's read ended. */
+/** The result of a client's read. */
 public sealed interface ReadOutcome permits ReadOutcome.Read, Failure {
 
     /**
-     * The merge of what the replicas hold, or where the last write wins what is shown of it.
+     * The merged record of the replicas, or its visible part with last-write-wins.
      *
-     * @param siblings absent ({@link Siblings#isAbsent}) where nobody wrote the key, or all that is
-     *     left are tombstones
-     * @param latestMillis the greatest write time of the merge where the last write wins, null
-     *     elsewhere and where there is none
+     * @param siblings absent ({@link Siblings#isAbsent}) if the key was never written or only
+     *     tombstones remain
+     * @param latestMillis with last-write-wins, the greatest write time of the merged record, if
+     *     any; otherwise null
      */
     record Read(Siblings siblings, Evidence evidence, @Nullable Long latestMillis)
             implements ReadOutcome {

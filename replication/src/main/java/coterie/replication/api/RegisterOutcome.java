@@ -3,7 +3,7 @@ package coterie.replication.api;
 import coterie.replication.register.State;
 import coterie.ring.Epoch;
 
-/** What a strong key's register answers, before anybody has looked up what its intent means. */
+/** The response of a strong key's register, before any intent in it is resolved. */
 public sealed interface RegisterOutcome permits StrongOutcome, RegisterOutcome.Seen {
 
     /**

@@ -5,8 +5,7 @@ import coterie.ring.NodeId;
 import java.util.function.Consumer;
 
 /**
- * What members tell each other about themselves, so that any node can show the whole cluster. Safe
- * to call from any thread.
+ * Fetches the members' status reports, so that any node can show the whole cluster. Thread-safe.
  */
 public interface Reports {
 

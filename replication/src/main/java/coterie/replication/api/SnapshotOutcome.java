@@ -3,7 +3,7 @@ package coterie.replication.api;
 import coterie.ring.Key;
 import java.util.SortedMap;
 
-/** How a read of several strong keys ended. */
+/** The result of a snapshot read of several strong keys. */
 public sealed interface SnapshotOutcome
         permits SnapshotOutcome.Taken, SnapshotOutcome.TooLarge, Failure {
 

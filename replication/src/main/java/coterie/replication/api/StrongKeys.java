@@ -5,10 +5,10 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The linearizable keys of the cluster: one value each, never siblings. They share nothing with
- * those of {@link KeyValueStore} of the same name.
+ * The client operations on linearizable keys, which have one value each and never siblings. Their
+ * key space is separate from that of {@link KeyValueStore}.
  *
- * <p>Safe to call from any thread, as that is.
+ * <p>Thread-safe, in the same way as {@link KeyValueStore}.
  */
 public interface StrongKeys {
 

@@ -6,7 +6,7 @@ import coterie.replication.register.Version;
 import coterie.storage.version.Content;
 import org.jspecify.annotations.Nullable;
 
-/** How a request to a strong key ended. */
+/** The result of a request for a strong key. */
 public sealed interface StrongOutcome extends RegisterOutcome
         permits StrongOutcome.Found,
                 StrongOutcome.Absent,
@@ -35,7 +35,7 @@ public sealed interface StrongOutcome extends RegisterOutcome
         }
     }
 
-    /** There was none. */
+    /** The key had no value. */
     enum Absent implements StrongOutcome {
         ABSENT
     }
@@ -47,7 +47,7 @@ public sealed interface StrongOutcome extends RegisterOutcome
      */
     record Changed(@Nullable Version version) implements StrongOutcome {}
 
-    /** The key is not as the request needs it. */
+    /** The key's state does not permit the request. */
     sealed interface Refusal extends StrongOutcome {}
 
     /**
@@ -58,10 +58,10 @@ public sealed interface StrongOutcome extends RegisterOutcome
     record ConditionFailed(@Nullable Version present) implements Refusal {}
 
     /**
-     * The key is guarded, and the request came with a lower token or with one of another lock.
-     * Nothing was changed.
+     * The key is fenced, and the request had a lower fencing token or one of another lock. Nothing
+     * was changed.
      *
-     * @param by the highest token that has touched the key
+     * @param by the highest fencing token that the key has seen
      */
     record Fenced(Fence by) implements Refusal {}
 

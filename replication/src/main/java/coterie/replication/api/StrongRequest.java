@@ -15,14 +15,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request to a strong key, a key space of its own beside that of {@link GetRequest} and {@link
- * PutRequest}.
+ * A request for a strong key. Strong keys have a key space separate from that of {@link GetRequest}
+ * and {@link PutRequest}.
  *
  * @param action null to read the key
- * @param fence the lock's token with which it comes, or null. A client chooses for itself to be
- *     fenced: without a token its request is let through, whatever has touched the key
- * @param timeoutNanos after which the request fails, from when the node takes it
- * @param trace that follows it, or null
+ * @param fence the request's fencing token, or null. Fencing is optional: a request without a token
+ *     passes, whichever tokens the key has seen
+ * @param timeoutNanos the timeout, counted from when the node accepts the request
+ * @param trace records the request's steps, or null
  */
 public record StrongRequest(
         Key key,
@@ -44,7 +44,7 @@ public record StrongRequest(
     public sealed interface Action {}
 
     /**
-     * To put an intent on the key, if the condition holds.
+     * Places an intent on the key, if the condition holds.
      *
      * @param mayWait whether it may wait for the key's holder without risking a deadlock
      */
@@ -56,20 +56,20 @@ public record StrongRequest(
         }
     }
 
-    /** To take away the intent of this try, if it is still there, and keep its value or not. */
+    /** Removes this attempt's intent, if it is still there, and applies or discards its value. */
     public record Resolve(Version attempt, boolean isCommitted) implements Action {}
 
-    /** To read the whole register; answered by {@link RegisterOutcome.Seen}. */
+    /** Reads the whole register. The response is {@link RegisterOutcome.Seen}. */
     public enum Inspect implements Action {
         INSPECT
     }
 
     /**
-     * What is to become of the key.
+     * A conditional write or delete.
      *
-     * @param condition without which nothing is changed
+     * @param condition must hold, or nothing is changed
      * @param content null to delete what is there
-     * @param requestId under which it takes effect once, however often it is sent; or null
+     * @param requestId makes the change idempotent, or null
      */
     public record Change(Condition condition, @Nullable Content content, @Nullable String requestId)
             implements Action {

@@ -1,12 +1,12 @@
 package coterie.replication.api;
 
 /**
- * What strong keys wait for at one node.
+ * Counts of the strong keys and partitions that are blocked or await repair on one node.
  *
  * @param waitingKeys keys with a request whose last round had too few replicas
- * @param unrepairedKeys keys that the last sweep found damaged or behind, and could not repair
- * @param learningPartitions partitions of which the node has yet to learn what was chosen
- * @param lostPartitions those among them of which too few replicas are left to learn from
+ * @param unrepairedKeys keys that the last sweep found corrupt or stale, and could not repair
+ * @param learningPartitions partitions whose chosen values the node has yet to fetch
+ * @param lostPartitions those among them with too few replicas left to fetch from
  */
 public record StrongStatus(
         int waitingKeys, int unrepairedKeys, int learningPartitions, int lostPartitions) {

@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Who was asked for one request, and what each answered when. The shard of the request's key writes
- * it; any thread may read it.
+ * The timed record of the peer requests and responses caused by one client request. The shard that
+ * owns the key writes it, and any thread may read it.
  */
 public final class Trace {
 
@@ -20,11 +20,11 @@ public final class Trace {
     private long originNanos;
 
     /**
-     * A question of one node to another, or to itself.
+     * A request from one node to another, or to itself.
      *
      * @param atNanos since the request's first step
-     * @param nanos until the answer came
-     * @param answer empty where nothing was asked, as for a hedge
+     * @param nanos until the response arrived
+     * @param answer empty if the step is not a request, as for a hedge
      */
     public record Step(
             NodeId from, NodeId to, String what, long atNanos, long nanos, String answer) {}

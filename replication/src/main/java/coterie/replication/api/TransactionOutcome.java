@@ -4,7 +4,8 @@ import coterie.replication.register.Version;
 import coterie.ring.Key;
 
 /**
- * How a transaction ended. After a {@link Failure} it is to be sent again; all others are final.
+ * The result of a transaction. After a {@link Failure} the client should resend it. All other
+ * results are final.
  */
 public sealed interface TransactionOutcome
         permits TransactionOutcome.Committed,

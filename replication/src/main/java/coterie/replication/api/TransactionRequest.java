@@ -9,12 +9,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's request to change several strong keys, all or none.
+ * A client's request to change several strong keys atomically.
  *
- * @param id which has one outcome, however often it is sent
- * @param parts 1 to {@value #MAX_KEYS}, each of another key; kept in the order of the keys
- * @param fence the lock's token with which it comes, or null
- * @param timeoutNanos after which the request fails, from when the node takes it
+ * @param id identifies the transaction, which has one outcome however often it is sent
+ * @param parts 1 to {@value #MAX_KEYS}, for distinct keys; sorted by key
+ * @param fence the request's fencing token, or null
+ * @param timeoutNanos the timeout, counted from when the node accepts the request
  */
 public record TransactionRequest(
         String id, List<Part> parts, @Nullable Fence fence, long timeoutNanos) {
@@ -33,9 +33,9 @@ public record TransactionRequest(
     }
 
     /**
-     * What must hold of one key, and what it becomes.
+     * The condition on one key, and its new value.
      *
-     * @param next null where it is only checked
+     * @param next null if the key is only checked
      */
     public record Part(Key key, Condition condition, @Nullable Value next) {}
 

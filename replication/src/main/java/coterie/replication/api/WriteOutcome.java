@@ -4,7 +4,7 @@ import coterie.storage.Change;
 import coterie.storage.version.CausalContext;
 import org.jspecify.annotations.Nullable;
 
-/** How a client's write ended. */
+/** The result of a client's write. */
 public sealed interface WriteOutcome permits WriteOutcome.Written, WriteOutcome.Refused, Failure {
 
     /**
@@ -22,6 +22,6 @@ public sealed interface WriteOutcome permits WriteOutcome.Written, WriteOutcome.
         }
     }
 
-    /** The coordinating replica refused it. Nothing was changed anywhere. */
+    /** The coordinating replica rejected the write. Nothing was changed anywhere. */
     record Refused(Change.Refuse reason) implements WriteOutcome {}
 }

@@ -1,10 +1,11 @@
 /**
- * What a client may ask of the store, and how it ends.
+ * The store's client requests and their results.
  *
- * <p>Read {@link coterie.replication.api.KeyValueStore}, {@link coterie.replication.api.GetRequest}
- * and {@link coterie.replication.api.PutRequest} with their outcomes, then {@link
- * coterie.replication.api.QuorumTerms} and {@link coterie.replication.api.Quorum}: how many
- * replicas must answer. All of it are values. Nothing here knows of replicas, messages or HTTP.
+ * <p>Start with {@link coterie.replication.api.KeyValueStore}, {@link
+ * coterie.replication.api.GetRequest} and {@link coterie.replication.api.PutRequest} with their
+ * outcomes. {@link coterie.replication.api.QuorumTerms} and {@link coterie.replication.api.Quorum}
+ * define how many replicas must respond. The package consists of values, and is independent of
+ * replicas, messages and HTTP.
  */
 @NullMarked
 package coterie.replication.api;

@@ -19,14 +19,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member's side of joining: it has it agreed on that the node which asks is a member.
+ * Handles join requests on an existing member, by adding the new node through the metadata log.
  *
- * <p>Nothing is known of who asks but what it says. A node that is a member by the same id at the
- * same address is answered as if it had just become one: it may have died between the agreement and
- * its answer, or have lost its disk. So the same question may be asked again and again, of any
- * member.
+ * <p>Only the node's own claims about itself are known. A node that is already a member with the
+ * same id and address gets the same response as a new one: it may have crashed between the commit
+ * and the response, or lost its disk. A join request can therefore be repeated, to any member.
  *
- * <p>Safe to call from any thread.
+ * <p>Thread-safe.
  */
 public final class Admission {
 
@@ -38,7 +37,7 @@ public final class Admission {
     private final ClusterChanges changes;
     private final Log log;
 
-    /** Gives all that is agreed on, as far as this node has heard. */
+    /** Supplies the committed metadata log, as far as this node has learned it. */
     @FunctionalInterface
     public interface Log {
 

@@ -17,7 +17,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The log's commands, applied to the {@link AgreedState}. */
+/** The state machine of the metadata log, which applies commands to the {@link AgreedState}. */
 final class AgreedLog implements StateMachine {
 
     /** Of so many slots it is remembered what became of their commands. */

@@ -31,14 +31,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's part in the agreement on members and settings: it gives its {@link ReplicatedLog} time
- * and messages, and carries out what that asks for.
+ * Runs this node's replica of the metadata log. It feeds time and messages to a {@link
+ * ReplicatedLog}, and executes the resulting effects.
  *
- * <p>The order is the one that {@link Effects} demands: what is sent or told waits until all that
- * was to be stored until then is durable. One save is under way at a time; what inputs ask for
- * meanwhile goes into the next one together.
+ * <p>As {@link Effects} requires, messages and notifications wait until all earlier state is
+ * durable. One save is in progress at a time. The changes made meanwhile are batched into the next.
  *
- * <p>On the mailbox of the node's first shard.
+ * <p>Runs on the mailbox of the node's first shard.
  */
 public final class Agreement {
 
@@ -75,7 +74,7 @@ public final class Agreement {
     private volatile AgreementView view = AgreementView.NOBODY;
     private volatile @Nullable AgreedState published;
 
-    /** Who waits for a proposal's end, and what ends the wait where the disk hangs. */
+    /** The listener of a pending proposal, and the timer that ends its wait if the disk hangs. */
     private record Asked(Consumer<Decision> listener, Environment.Timer deadline) {}
 
     /**

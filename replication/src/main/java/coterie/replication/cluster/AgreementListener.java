@@ -5,7 +5,7 @@ import coterie.replication.paxos.PaxosLog;
 import coterie.ring.NodeId;
 import java.util.List;
 
-/** Hears of what a node's {@link Agreement} comes to, on the first shard's mailbox. */
+/** Receives the results and events of a node's {@link Agreement}, on the first shard's mailbox. */
 public interface AgreementListener {
 
     /** This holds from now on; this node's disk has it. */

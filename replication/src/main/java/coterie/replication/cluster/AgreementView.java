@@ -5,10 +5,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who agrees, as one node sees it.
+ * The leader and voters of the metadata log, as one node sees them.
  *
- * @param leader who leads, or null where nobody was heard to
- * @param voters whose votes count, in the order of their names
+ * @param leader the leader, or null if none is known
+ * @param voters the voters, sorted by name
  */
 public record AgreementView(@Nullable NodeId leader, List<NodeId> voters) {
 

@@ -11,13 +11,12 @@ import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the one that leads proposes, so that a change of the ring goes on.
+ * Decides what the leader proposes to advance a ring change.
  *
- * <p>A step may be taken when everybody has come to the present epoch, or has no lease any more.
- * Reads go by the new ring only once each replica to be made was compared with all that held the
- * partition; and a living member that goes is let go only when what it holds is known to be held by
- * those whose it is now. All of that is true for good once it is true, so it does no harm if the
- * leader has been replaced meanwhile.
+ * <p>A step may be taken when every member has reached the current epoch or its lease has expired.
+ * Reads switch to the new ring only after each new replica has been compared with all old replicas
+ * of its partition. A live member leaves only when the new owners are known to hold its data. These
+ * conditions stay true once they hold, so a proposal by a deposed leader is harmless.
  */
 final class ChangeDriver {
 

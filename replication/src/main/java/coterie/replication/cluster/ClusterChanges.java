@@ -5,7 +5,7 @@ import coterie.ring.NodeId;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** How what the cluster agrees on is changed through one node. Safe to call from any thread. */
+/** Changes the cluster metadata through one node. Thread-safe. */
 public interface ClusterChanges {
 
     /**

@@ -9,7 +9,7 @@ import coterie.ring.Topology;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The cluster as one node sees it. Safe to call from any thread. */
+/** One node's view of the cluster's metadata and of its members' reachability. Thread-safe. */
 public interface ClusterView {
 
     /** The node that looks. */

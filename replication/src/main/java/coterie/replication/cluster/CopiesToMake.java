@@ -12,8 +12,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How many replicas each member has to make before reads may go by the new ring: reckoned once for
- * each epoch, since both rings have to be walked.
+ * Counts the replicas that each member must create before reads can switch to the new ring. The
+ * counts are computed once per epoch, because that walks both rings.
  */
 final class CopiesToMake {
 

@@ -3,26 +3,26 @@ package coterie.replication.cluster;
 import coterie.replication.agreed.AgreedState;
 import coterie.ring.Verdict;
 
-/** How a command ended that was to be agreed on. */
+/** The result of proposing a command to the metadata log. */
 public sealed interface Decision {
 
     /**
-     * It was agreed on and granted.
+     * The command was committed and accepted.
      *
-     * @param state what holds now, the command's effect and perhaps later ones included
+     * @param state the current metadata, which includes the command and possibly later ones
      */
     record Agreed(AgreedState state) implements Decision {}
 
-    /** It was agreed on, and has changed nothing. */
+    /** The command was committed, but changed nothing. */
     record Rejected(Verdict.Rejected verdict) implements Decision {}
 
     /**
-     * It surely has no effect, now or later.
+     * The command has no effect, now or later.
      *
-     * @param why for whoever asked
+     * @param why the reason, for the caller
      */
     record NotAgreed(String why) implements Decision {}
 
-    /** The time is up, and it may yet take effect. */
+    /** The proposal timed out, and may still take effect. */
     record Unknown() implements Decision {}
 }

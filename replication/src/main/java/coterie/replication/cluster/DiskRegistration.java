@@ -10,15 +10,15 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has the cluster agree on which disk this node has. A node that lost its disk has forgotten what
- * it promised, so it is to promise nothing until the log has its new disk, and with that a new
+ * Registers this node's disk id in the cluster metadata. A node that lost its disk has lost its
+ * promises, so it must make no new ones until the log has recorded the new disk and begun a new
  * epoch.
  *
- * <p>The copies of strong keys are agreed on as soon as all members understand that. Disks are
- * registered only once a client has asked for a strong key, so a cluster that has none never waits
- * for their replicas.
+ * <p>The replication factor of strong keys is committed as soon as all members support it. Disks
+ * are registered only after a client has requested a strong key, so a cluster without strong keys
+ * never waits for their replicas.
  *
- * <p>On the mailbox of the node's first shard.
+ * <p>Runs on the mailbox of the node's first shard.
  */
 public final class DiskRegistration implements DiskRegistry {
 

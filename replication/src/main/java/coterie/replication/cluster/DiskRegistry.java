@@ -1,6 +1,9 @@
 package coterie.replication.cluster;
 
-/** Where a node makes known on which disk it keeps strong keys. On its first shard's mailbox. */
+/**
+ * Receives the id of the disk on which a node stores strong keys. Used on the first shard's
+ * mailbox.
+ */
 @FunctionalInterface
 public interface DiskRegistry {
 

@@ -8,7 +8,7 @@ import coterie.replication.agreed.AgreedState;
 import coterie.ring.NodeId;
 import java.util.List;
 
-/** With what the log of a new cluster begins. */
+/** Builds the initial snapshot and voter set of a new cluster's metadata log. */
 public final class Founding {
 
     private Founding() {}

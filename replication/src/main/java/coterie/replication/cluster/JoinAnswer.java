@@ -3,22 +3,21 @@ package coterie.replication.cluster;
 import coterie.consensus.Snapshot;
 import coterie.ring.ClusterId;
 
-/** What a member answers to one who wants to become a member, too. */
+/** A member's response to a {@link JoinRequest}. */
 public sealed interface JoinAnswer {
 
     /**
-     * It is a member now.
+     * The node is now a member.
      *
-     * @param cluster of which
-     * @param log all that the cluster has agreed on, its own becoming a member included; with this
-     *     it begins
+     * @param cluster the cluster that it joined
+     * @param log the snapshot from which the node starts, which includes its own membership
      */
     record Joined(ClusterId cluster, Snapshot log) implements JoinAnswer {}
 
     /**
-     * It is not, by this question at least.
+     * This request did not make the node a member.
      *
-     * @param detail in words for its operator
+     * @param detail an explanation for the operator
      */
     record Refused(Reason reason, String detail) implements JoinAnswer {}
 

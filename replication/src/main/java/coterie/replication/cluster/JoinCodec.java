@@ -16,9 +16,9 @@ import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
 
 /**
- * The bytes of a {@link JoinRequest} and of a {@link JoinAnswer}: the version of the layout, then
- * the components in their order, texts empty where there is none. What later versions append is
- * passed over.
+ * Encodes and decodes {@link JoinRequest} and {@link JoinAnswer}. The format version comes first,
+ * then the components in order. An absent string is encoded as empty. Fields that later versions
+ * append are ignored.
  */
 public final class JoinCodec {
 

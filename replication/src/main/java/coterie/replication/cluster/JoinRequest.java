@@ -9,15 +9,15 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node says that wants to become a member.
+ * A node's request to join the cluster.
  *
- * @param member who it is; with a weight of 0 it becomes a standby
- * @param address where it is going to be found
- * @param replaces the member whose partitions it is to take, or null where it takes none's place
- * @param cluster the cluster that its data folder belongs to, or null where the folder is empty
- * @param formats what it can read
- * @param newestState the newest version of the agreed state's bytes that it can read, which may be
- *     newer than the one among the formats
+ * @param member the joining node; with a weight of 0 it becomes a standby
+ * @param address its addresses
+ * @param replaces the member whose partitions it takes over, or null
+ * @param cluster the cluster that its data directory belongs to, or null if the directory is empty
+ * @param formats the formats that it can read
+ * @param newestState the newest metadata format that it can read, which may be newer than the one
+ *     in {@code formats}
  */
 public record JoinRequest(
         Member member,
@@ -38,11 +38,11 @@ public record JoinRequest(
     }
 
     /**
-     * The versions of what all members must be able to read.
+     * The format versions that all members must be able to read.
      *
-     * @param state of the agreed state's bytes
-     * @param command of a command's
-     * @param log of a message about the log
+     * @param state of the cluster metadata
+     * @param command of a command
+     * @param log of a metadata log message
      */
     public record Formats(int state, int command, int log) {
 

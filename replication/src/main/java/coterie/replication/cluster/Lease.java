@@ -1,14 +1,14 @@
 package coterie.replication.cluster;
 
 /**
- * The lease under which this node answers strict requests by the ring that it knows.
+ * The ring lease that allows this node to serve strict requests.
  *
- * <p>Steps of a ring change wait until every member has acknowledged the step before, or its lease
- * has surely run out. So a node that was cut off, and may be two steps behind without knowing it,
- * can no longer answer as if its ring were that of the cluster.
+ * <p>Each step of a ring change waits until every member has acknowledged the previous step or its
+ * lease has certainly expired. An isolated node that may be two steps behind therefore cannot serve
+ * strict requests with its stale ring.
  *
- * <p>{@link #isValid} may be asked from any thread, and is asked twice for each strict request:
- * when it begins and when it is answered. All else happens in one place.
+ * <p>{@link #isValid} may be called from any thread. Each strict request calls it twice: at its
+ * start and before its response. All other methods are confined to one thread.
  */
 public final class Lease {
 

@@ -12,13 +12,13 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the one that leads knows of the members' leases, and so when all of them have come to an
- * epoch, or can do no harm.
+ * The leader's table of the members' leases. It determines when every member has reached an epoch
+ * or can no longer hold a lease.
  *
- * <p>It is begun anew with each time of leading. Of leases that somebody else has given before,
- * nothing is known but that they were asked for before this one led: whoever gave them needed a
- * majority of the voters to confirm that it led after it was asked, and none does once a majority
- * follows a later leader. So after a whole term the past no longer counts.
+ * <p>Each term of leadership starts with an empty table. Leases from earlier leaders are unknown,
+ * but were requested before this leader took over: a grant needs a majority of the voters to
+ * confirm the leader after the request, which is impossible once a majority follows a later leader.
+ * After one full lease term they have therefore all expired.
  */
 final class LeaseBook {
 
@@ -26,7 +26,7 @@ final class LeaseBook {
     private final long ledSinceNanos;
     private final SortedMap<NodeId, Entry> entries = new TreeMap<>();
 
-    /** When a lease was asked for last, and which epoch the member had come to. */
+    /** When a member last requested a lease, and the epoch that it had reached. */
     private record Entry(long askedAtNanos, Epoch acknowledged) {}
 
     /**

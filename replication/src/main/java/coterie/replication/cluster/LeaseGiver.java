@@ -15,13 +15,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The leader's side of the leases: it takes the members' reports, and answers each once a majority
- * of the voters has confirmed since the report came that it leads.
+ * Grants ring leases on the leader. It responds to a member's report after a majority of the voters
+ * has confirmed its leadership since the report arrived.
  *
- * <p>A lease is given only to a member that has come to the newest epoch of which the leader knows
- * then, and that is the newest that had been chosen when the report came. So once everybody has
- * come to an epoch, or has no lease any more, nobody who is behind gets one again: that all have
- * come stays true.
+ * <p>A lease is granted only to a member at the newest epoch that the leader then knows, which
+ * covers every epoch chosen before the report arrived. So once every member has reached an epoch or
+ * lost its lease, no member at an older epoch gets a lease again, and the condition stays true.
  */
 final class LeaseGiver {
 
@@ -36,7 +35,7 @@ final class LeaseGiver {
 
     private record Question(RingReport report, long heardAtNanos) {}
 
-    /** An answer and whom it is for. */
+    /** A response and its recipient. */
     record Answer(NodeId to, LeaseGrant grant) {}
 
     LeaseGiver(LeaseTerm term, long nowNanos, CopiesToMake toMake) {

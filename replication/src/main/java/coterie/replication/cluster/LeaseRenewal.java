@@ -10,12 +10,12 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * When a member tells the one that leads how far it has come, and asks for its lease by that; and
- * what it makes of the answer.
+ * Decides when a member reports its progress to the leader, which also requests a lease, and
+ * handles the response.
  *
- * <p>It asks three times in a term; every {@link #BUSY_PAUSE_NANOS} while the ring changes; and
- * soon where what the leader waits for has changed. A question bears a random number, so that an
- * answer counts from when it was asked and never for a later life of this node.
+ * <p>A member reports three times per lease term, every {@link #BUSY_PAUSE_NANOS} during a ring
+ * change, and soon after a change that the leader waits for. Each request has a random number, so
+ * that a lease counts from the time of its request and never applies to a later run of this node.
  */
 final class LeaseRenewal {
 
@@ -34,7 +34,7 @@ final class LeaseRenewal {
     private final Map<Long, Long> askedAtNanos = new LinkedHashMap<>();
     private @Nullable Told last;
 
-    /** What was told to whom, and when. */
+    /** A report that was sent, with its recipient and time. */
     private record Told(NodeId leader, TransferStatus transfers, long atNanos) {
 
         /** Whether the leader may wait for what is so now. */

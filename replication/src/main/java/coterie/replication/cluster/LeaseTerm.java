@@ -7,11 +7,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How long a lease lasts, for those who have one and for the one that gives it, whose clocks do not
- * run at quite the same rate (Gray and Cheriton, "Leases", SOSP 1989).
+ * The duration of a ring lease for its holder and for the leader, allowing for drift between their
+ * clocks (Gray and Cheriton, "Leases", SOSP 1989).
  *
- * <p>Members may be configured differently, so the cluster agrees on one length. Until it has, a
- * node holds a lease for no longer than the default, and waits for no less.
+ * <p>Members may be configured differently, so the cluster metadata records one length. Until it
+ * does, a node holds a lease for at most the default length, and waits for at least that long.
  */
 public final class LeaseTerm {
 

@@ -8,7 +8,7 @@ import coterie.replication.paxos.PaxosLog;
 import coterie.replication.shard.Environment;
 import coterie.ring.NodeId;
 
-/** Which protocol keeps the log, and how its state stands on a disk. */
+/** The consensus protocol behind the metadata log, and the encoding of its durable state. */
 public interface LogKeeping {
     /** That of every node outside the simulator. */
     LogKeeping PAXOS =

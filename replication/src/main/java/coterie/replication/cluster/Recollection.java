@@ -11,13 +11,13 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node that does not run remembers of the agreement.
+ * A summary of the metadata log as stored on a stopped node.
  *
- * @param generation of the log that it knows
- * @param slots how many entries of that it has learned
- * @param voters who votes next, as far as it knows
+ * @param generation the generation of the stored log
+ * @param slots how many entries of that generation the node has learned
+ * @param voters the voters for the next entry, as far as the node knows
  * @param mayVote whether its own vote would count
- * @param state what is agreed on, or null where it has heard of no log
+ * @param state the cluster metadata, or null if the node has no log
  */
 public record Recollection(
         Generation generation,

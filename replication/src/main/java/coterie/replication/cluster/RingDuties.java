@@ -23,14 +23,14 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node does for the ring: it keeps its lease, tells the one that leads how far it has come,
- * and, while it leads itself, gives leases, takes a change from step to step, and sees to the
- * voters.
+ * Runs a node's part in ring leases and ring changes. Every node renews its lease and reports its
+ * progress to the leader. The leader also grants leases, advances ring changes and maintains the
+ * voter set.
  *
- * <p>What it proposes as a leader rests on a confirmation of its lead. So it acts on those alone,
- * and judges as of the time until which it surely led: see {@link LeaseGiver}.
+ * <p>The leader proposes only after its leadership is confirmed, and decides as of the last time at
+ * which it certainly led: see {@link LeaseGiver}.
  *
- * <p>On the mailbox of the node's first shard, but for the queries that say otherwise.
+ * <p>Runs on the mailbox of the node's first shard, except for queries that say otherwise.
  */
 public final class RingDuties {
 

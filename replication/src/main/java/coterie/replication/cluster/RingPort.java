@@ -5,7 +5,7 @@ import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import org.jspecify.annotations.Nullable;
 
-/** What {@link RingDuties} need of their node. On the mailbox of its first shard. */
+/** The node services that {@link RingDuties} needs. Used on the first shard's mailbox. */
 public interface RingPort {
 
     /**

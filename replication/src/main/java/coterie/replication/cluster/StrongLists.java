@@ -12,9 +12,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a change of the ring may go on as far as strong keys are concerned: a majority of each
- * list to come must know all that was chosen by the list before, or a majority of the new list
- * could miss the newest value.
+ * Checks whether the replicas of strong keys are ready for a ring change to advance. A majority of
+ * each new replica set must have learned everything that the old set chose. Otherwise a majority of
+ * the new set could miss the newest value.
  */
 final class StrongLists {
 

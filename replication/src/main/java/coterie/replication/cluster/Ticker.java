@@ -4,7 +4,9 @@ import coterie.replication.shard.Environment;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Runs a task again and again: often while there is something to wait for, and else seldom. */
+/**
+ * Runs a task periodically, with a short interval while work is pending and a long one otherwise.
+ */
 final class Ticker {
 
     private final Environment environment;

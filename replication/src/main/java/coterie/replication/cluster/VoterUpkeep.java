@@ -16,16 +16,16 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who is to vote: as many members as were wished for, or the largest odd number of those that there
- * are, spread over zones. A voter that goes is replaced by the end of the change, and one that was
- * out of reach for long is if a healthy member stands by.
+ * Selects the voters of the metadata log. It picks the configured number of members, or else the
+ * largest odd number available, spread over zones. A leaving voter is replaced before the ring
+ * change ends. A voter that has long been unreachable is replaced if a healthy member is available.
  */
 final class VoterUpkeep {
 
     /** How long a voter may be out of reach before another takes its place, if there is one. */
     static final long PATIENCE_NANOS = 30_000_000_000L;
 
-    /** What is known of the members. */
+    /** This node's view of the members. */
     interface Outlook {
 
         /** Whether the member was out of reach for longer than {@link #PATIENCE_NANOS}. */

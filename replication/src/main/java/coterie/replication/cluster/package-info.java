@@ -1,24 +1,23 @@
 /**
- * How a node takes part in agreeing on the cluster's members and settings, and in changing them.
+ * A node's part in the metadata log, ring leases, ring changes and joining.
  *
- * <p>Read {@link coterie.replication.cluster.Agreement} with {@link
- * coterie.replication.cluster.Decision} and {@link coterie.replication.cluster.Founding}: how
- * commands are agreed on. Then {@link coterie.replication.cluster.Lease} and {@link
- * coterie.replication.cluster.LeaseBook}: why a step of a change may be taken though a member is
- * silent. {@link coterie.replication.cluster.RingDuties} put that to use: with {@link
- * coterie.replication.cluster.LeaseRenewal} a member keeps its lease, and with {@link
- * coterie.replication.cluster.LeaseGiver}, {@link coterie.replication.cluster.ChangeDriver} and
- * {@link coterie.replication.cluster.VoterUpkeep} the one that leads gives leases, takes a change
- * from step to step, and sees to the voters.
+ * <p>{@link coterie.replication.cluster.Agreement}, {@link coterie.replication.cluster.Decision}
+ * and {@link coterie.replication.cluster.Founding} show how commands are committed. {@link
+ * coterie.replication.cluster.Lease} and {@link coterie.replication.cluster.LeaseBook} show why a
+ * ring change can advance while a member is silent. {@link coterie.replication.cluster.RingDuties}
+ * builds on them: a member renews its lease with {@link coterie.replication.cluster.LeaseRenewal},
+ * and the leader grants leases with {@link coterie.replication.cluster.LeaseGiver}, advances ring
+ * changes with {@link coterie.replication.cluster.ChangeDriver} and selects voters with {@link
+ * coterie.replication.cluster.VoterUpkeep}.
  *
- * <p>{@link coterie.replication.cluster.DiskRegistration} has the cluster notice when a node has
+ * <p>{@link coterie.replication.cluster.DiskRegistration} lets the cluster detect that a node has
  * lost its disk.
  *
- * <p>A node becomes a member of a running cluster by a {@link
- * coterie.replication.cluster.JoinRequest}, which any member answers ({@link
- * coterie.replication.cluster.Admission}); it knows neither sockets nor files. {@link
- * coterie.replication.cluster.Recollection} tells an operator what a stopped node knows.
- * Single-threaded, on the mailbox of a node's first shard; time comes in as a parameter.
+ * <p>A node joins a running cluster with a {@link coterie.replication.cluster.JoinRequest}, which
+ * any member handles in {@link coterie.replication.cluster.Admission}, independently of sockets and
+ * files. {@link coterie.replication.cluster.Recollection} shows an operator the state of a stopped
+ * node. The package is single-threaded, runs on the first shard's mailbox, and takes time as a
+ * parameter.
  */
 @NullMarked
 package coterie.replication.cluster;

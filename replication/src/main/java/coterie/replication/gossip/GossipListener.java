@@ -3,7 +3,7 @@ package coterie.replication.gossip;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 
-/** Who wants to know what gossip finds out. */
+/** Receives what gossip learns about other members. */
 public interface GossipListener {
 
     /** This node's view of a member has changed. At first everybody counts as reachable. */

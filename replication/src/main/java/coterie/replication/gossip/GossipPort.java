@@ -6,7 +6,10 @@ import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import java.util.random.RandomGenerator;
 
-/** All that gossip knows of the world. Timers fire, and messages come, one after the other. */
+/**
+ * The clock, timers, randomness and network that gossip uses. Timers and messages are delivered one
+ * at a time.
+ */
 public interface GossipPort {
 
     /** A monotonic clock in nanoseconds from an arbitrary origin. */

@@ -3,13 +3,13 @@ package coterie.replication.gossip;
 import java.util.Locale;
 
 /**
- * What gossip can be told.
+ * The configuration of the failure detector.
  *
- * @param probeIntervalNanos between two probes, by a node in good health
- * @param worstHealth how many intervals longer the interval of an observer in bad health may
- *     become; 0 switches Lifeguard's local health off
- * @param confirmations how many others must confirm a suspicion until its time-out is the shortest;
- *     0 makes it the shortest at once, as in SWIM without Lifeguard
+ * @param probeIntervalNanos the time between two probes of a healthy node
+ * @param worstHealth the maximum number of intervals that an unhealthy node adds to its probe
+ *     interval; 0 disables Lifeguard's local health
+ * @param confirmations how many confirmations reduce a suspicion's timeout to the minimum; 0 always
+ *     uses the minimum, as in SWIM without Lifeguard
  */
 public record GossipSettings(long probeIntervalNanos, int worstHealth, int confirmations) {
 

@@ -9,15 +9,14 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Finds out, together with its peers, which members can be reached.
+ * The SWIM failure detector, which works out with its peers which members are reachable.
  *
- * <p>Each interval it probes one member, so the cost is the same whatever the cluster's size; what
- * it learns rides on the probes and their answers, and reaches everybody in a number of intervals
- * that grows with the logarithm of the cluster's size. Every now and then it compares all that it
- * believes with one other, in case a rumour died out before all had heard it.
+ * <p>It probes one member per interval, so its cost is independent of the cluster's size. Updates
+ * are piggybacked on probes and their responses, and reach all members in a number of intervals
+ * that is logarithmic in the cluster's size. It periodically reconciles its full state with one
+ * peer, in case a rumour died out early.
  *
- * <p>A single-threaded state machine: it does something when it is called, or when one of its
- * timers fires.
+ * <p>It is a single-threaded state machine, driven by calls and timers.
  */
 public final class Gossiper {
 

@@ -3,10 +3,11 @@ package coterie.replication.gossip;
 import coterie.replication.shard.Event;
 
 /**
- * How far this node may trust its own observations (Lifeguard, §4.1).
+ * This node's local health score, which measures how far it can trust its own probes (Lifeguard,
+ * §4.1).
  *
- * <p>A node that is starved of processor or network finds everybody slow. The more signs there are
- * that it is itself the slow one, the longer it waits before it accuses anybody.
+ * <p>To a node that is short of CPU or network, every peer looks slow. The more signs there are
+ * that the node itself is slow, the longer it waits before it suspects a peer.
  */
 final class LocalHealth {
 

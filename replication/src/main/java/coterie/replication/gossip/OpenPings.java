@@ -6,7 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The pings that this node sent and that were not answered yet, oldest first. */
+/** The pings that this node has sent and that await a response, oldest first. */
 final class OpenPings {
 
     /** The most of them. */
@@ -15,10 +15,10 @@ final class OpenPings {
     private final long patienceNanos;
     private final Map<Long, Sent> open = new LinkedHashMap<>();
 
-    /** For whom a ping was sent, if not for this node itself. */
+    /** The request of another node on whose behalf a ping was sent. */
     record Errand(NodeId asker, long id) {}
 
-    /** A ping on its way. */
+    /** A ping in flight. */
     record Sent(Standing target, long atNanos, @Nullable Errand errand) {}
 
     /**

@@ -9,8 +9,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * In which order members are probed: round after round, each time shuffled anew (SWIM, §4.3). So
- * each member is probed within two rounds less one by each node, whatever chance has in mind.
+ * The order in which members are probed: round-robin, reshuffled for each round (SWIM, §4.3). Each
+ * node therefore probes each member within two rounds less one probe, whatever the shuffle.
  */
 final class ProbeOrder {
 

@@ -11,12 +11,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Probes one member in each interval: directly, then, if half the interval brings no answer,
- * through some others; and suspects it if the interval ends without one (SWIM, §3.1 and §4.2). An
- * observer in bad health takes longer for all of it (Lifeguard, §4.1).
+ * Probes one member per interval (SWIM, §3.1 and §4.2). It pings the member directly, and through
+ * other members if half the interval passes without a response. It suspects the member if the whole
+ * interval passes. An unhealthy node stretches these times (Lifeguard, §4.1).
  *
- * <p>An other that cannot reach the member either says so. One that is silent is a sign that this
- * node itself is not heard, or does not hear.
+ * <p>An intermediary that cannot reach the member reports that. A silent intermediary therefore
+ * suggests a fault in this node's own connectivity.
  */
 final class Prober {
 

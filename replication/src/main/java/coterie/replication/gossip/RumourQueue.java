@@ -11,12 +11,12 @@ import java.util.SequencedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rumours that this node still has to tell (SWIM, §4.1). Each rides on so many messages and is
- * then forgotten; the one that was told least goes first.
+ * The rumours that this node has yet to disseminate (SWIM, §4.1). Each is piggybacked on a limited
+ * number of messages and then discarded. The least transmitted goes first.
  *
- * <p>A newer rumour of a member takes the place of the older ones. Suspicions of the same
- * incarnation by several accusers stand side by side, since their number counts: as many as {@link
- * Suspicion} takes, so the queue is bounded by the members.
+ * <p>A newer rumour about a member replaces older ones. Suspicions of one incarnation by different
+ * members are all kept, because their number matters, but only as many as {@link Suspicion} counts.
+ * The number of members therefore bounds the queue.
  */
 final class RumourQueue {
 
@@ -70,7 +70,7 @@ final class RumourQueue {
         byTellings.getFirst().add(rumour);
     }
 
-    /** What the next message tells, and whether more would have liked to be told with it. */
+    /** The rumours for the next message, and whether more were waiting than fit. */
     record Batch(List<Rumour> rumours, boolean full) {}
 
     /**

@@ -4,7 +4,7 @@ import coterie.replication.message.Rumour;
 import coterie.ring.NodeId;
 import org.jspecify.annotations.Nullable;
 
-/** What this node believes of one member: the newest rumour, and what it found out by itself. */
+/** This node's view of one member's liveness: the newest rumour, and its own observations. */
 final class Standing {
 
     private final long nameHash;

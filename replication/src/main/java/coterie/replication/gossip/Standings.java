@@ -15,8 +15,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this node believes of every member, itself among them. Rumours move it, in any order; a
- * suspicion that nobody refutes in time becomes a death.
+ * This node's view of the liveness of all members, including itself. Rumours update it in any
+ * order. A suspect that does not refute the suspicion in time is declared dead.
  */
 final class Standings {
 

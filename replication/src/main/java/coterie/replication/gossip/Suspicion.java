@@ -5,10 +5,10 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The doubt about one incarnation of a member, with its time-out (Lifeguard, §4.2).
+ * A suspicion of one incarnation of a member, with its timeout (Lifeguard, §4.2).
  *
- * <p>One accuser alone may be the slow one: the suspect has long to refute it. Each further accuser
- * makes the time-out shorter, by the logarithm of their number: from the longest to the shortest.
+ * <p>A single accuser may itself be the slow node, so the timeout starts at its maximum. Further
+ * accusers reduce it towards its minimum, logarithmically in their number.
  */
 final class Suspicion {
 

@@ -4,13 +4,12 @@ import coterie.storage.HintCount;
 import java.util.List;
 
 /**
- * How old the oldest hint of this node is, as far as its clocks can be trusted.
+ * Computes the age of this node's oldest hint, as far as its clocks can be trusted.
  *
- * <p>The time at which a hint was first written is kept by the wall clock, which may jump. So it
- * counts only while the wall clock has gone with the monotonic one since a moment at which there
- * were no hints; otherwise, and for hints from before the process began or from the future, the age
- * is said to be without bound. That holds back what waits for old hints to be gone, and harms
- * nothing else.
+ * <p>A hint's creation time comes from the wall clock, which may jump. It is trusted only if the
+ * wall clock has kept pace with the monotonic clock since a moment without hints. Otherwise the age
+ * is reported as unbounded, as it is for hints from before the process started or from the future.
+ * That only delays work that waits for old hints to disappear.
  */
 public final class HintAges {
 

@@ -8,12 +8,11 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Brings the hints of one shard to those for whom they are kept (DeCandia et al., "Dynamo", SOSP
- * 2007, §4.6).
+ * Delivers one shard's hints to their targets (DeCandia et al., "Dynamo", SOSP 2007, §4.6).
  *
- * <p>It looks every second, and at once when a peer has come back, whether somebody with hints is
- * in reach; nothing else has to happen first, and nothing waits until a node is idle. One {@link
- * HintSession} for each target is under way at a time.
+ * <p>It checks for reachable targets every second, and immediately when a peer returns. It waits
+ * for nothing else, not even for a node to be idle. At most one {@link HintSession} runs per
+ * target.
  */
 public final class HintDelivery {
 

@@ -14,7 +14,10 @@ import coterie.storage.UpdateOutcome;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Keeps hints for primaries that have not acknowledged a write of which the client has heard. */
+/**
+ * Stores hints for the primaries that have not acknowledged a write whose client already has its
+ * response.
+ */
 public final class HintKeeping {
 
     /** After which a note that was not stored is written again at the next occasion. */

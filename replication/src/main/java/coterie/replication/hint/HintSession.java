@@ -25,21 +25,20 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Goes once through the hints of one target, oldest first.
+ * One delivery pass over the hints for one target, oldest first.
  *
- * <p>A hint is sent if its target is in reach, and removed only once the target holds it durably
- * and only if it is still what was sent. Each acknowledgement tells how long to wait before the
- * next one, so that it is the returning node which sets the pace.
+ * <p>A hint is sent if its target is reachable. It is removed only after the target has stored it
+ * durably, and only if it has not changed since it was sent. Each acknowledgement says how long to
+ * pause, so the returning node sets the pace.
  *
- * <p>A hint that has grown too old is given up if it never counted towards a write's W, and a
- * comparison with its target is noted as owed before it goes. One that did count is offered to the
- * other primaries first: it is given up only after one of them holds it durably.
+ * <p>An expired hint that never counted towards a write's W is dropped, after a pending repair of
+ * its target has been recorded. An expired hint that did count is offered to the other primaries,
+ * and dropped only after one of them has stored it durably.
  *
- * <p>One whose target holds its key no more, since the ring has changed, goes to those who do
- * ({@link RerouteHint}). While a change may yet be cancelled with which its target would lose the
- * key, it waits: the target may have handed over that partition already, and would keep what comes
- * later. A node that is about to go with the change waits for nobody: what it cannot bring to its
- * target it brings to others.
+ * <p>If a ring change has moved the key away from the target, the hint goes to the current replicas
+ * ({@link RerouteHint}). It waits while that change can still be cancelled: the target may already
+ * have handed over the partition, and would keep whatever arrives later. A node that leaves in the
+ * change does not wait. It sends to other nodes whatever it cannot deliver to the target.
  */
 final class HintSession extends Delivery<Boolean> {
 

@@ -19,27 +19,29 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Sees to it that whoever may lack something, because this shard gave up or could not keep a hint
- * for it, learns it from those who have it, and settles what is owed for it only then.
+ * Ensures that a replica is repaired after this shard dropped, or could not store, a hint for it.
+ * The pending repair is cleared only then.
  *
- * <p>A comparison of this node with the target would not do. A fallback has no records in common
- * with it, and a hint of a replica may hold more than its own record. What was given up stands
- * elsewhere: as a record of this or another replica, or as a hint that this node keeps for one of
- * them. So three things must have come about since it was noted, in this order:
+ * <p>Comparing this node with the target is not enough. A fallback shares no records with the
+ * target, and a replica's hint may contain more than its own record. The dropped write still exists
+ * elsewhere: in a record on this or another replica, or in a hint that this node stores for one of
+ * them. Three conditions must therefore be met after the repair was recorded, in this order:
  *
  * <ol>
- *   <li>The ring is settled: what was given up may have been written, while it changed, by one that
- *       was not read from yet, and with which the target was not compared.
- *   <li>This shard keeps no hint for any other replica of the partition. Whatever it kept is held
- *       by some replica now.
- *   <li>The target has been compared with every other replica. So it holds what any of them held.
+ *   <li>The ring is settled. During a ring change, the write may have been made by a node that did
+ *       not serve reads yet, and with which the target was not compared.
+ *   <li>This shard has no hint for any other replica of the partition, so some replica holds
+ *       everything that those hints contained.
+ *   <li>The target has been compared with every other replica, so it holds everything that they
+ *       held.
  * </ol>
  *
- * <p>The target alone knows the latter. It is asked how things stand, and begins what is missing.
+ * <p>Only the target knows the last condition. When it is queried, it starts the missing
+ * comparisons.
  *
- * <p>A record of this shard that turns out damaged may have been the one that held it. Some replica
- * may have learned it from that record before, but after its own comparison with the target. So all
- * begins anew then.
+ * <p>If a record of this shard turns out to be corrupt, the procedure restarts. That record may
+ * have held the write, and another replica may have received it from there only after its own
+ * comparison with the target.
  */
 public final class MissedHints {
 
@@ -63,9 +65,9 @@ public final class MissedHints {
     }
 
     /**
-     * Since when this shard keeps no hint that may hold what was given up.
+     * The time since which this shard has had no hint that may contain the dropped write.
      *
-     * @param commit the one that noted it last
+     * @param commit the commit that last recorded the pending repair
      */
     private record Since(long commit, long nanos) {}
 

@@ -17,15 +17,17 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * Brings a hint to those who hold its key now, since its target does so no more, or this node goes
- * before the target is back.
+ * Delivers a hint to the current replicas of its key, because its target is no longer one, or
+ * because this node leaves before the target returns.
  *
- * <p>All of them that are in reach must take it, one at least. For the others a comparison is noted
- * as owed, durably, so that the hint need not wait for them. Where a change may yet be cancelled,
- * one that has held the key before must be among those who take it; a node that goes with the
- * change looks for such a one only where there may be one. The hint itself stays as it is until
- * then, with its age and all: to keep it anew for each of them would make it younger than what it
- * brings, and a tombstone could be forgotten under which it belongs ({@code CollectionProof}).
+ * <p>All reachable replicas must store it, and at least one. For the others a pending repair is
+ * recorded durably, so that the hint need not wait for them. While the ring change can be
+ * cancelled, a previous replica of the key must be among those that store it. A leaving node
+ * requires that only if such a replica can exist.
+ *
+ * <p>Until then the hint stays unchanged, including its age. Storing a new hint for each replica
+ * would make it younger than its content, and a tombstone that supersedes it could be purged
+ * ({@link coterie.replication.repair.CollectionProof}).
  */
 final class RerouteHint extends Delivery<RerouteHint> {
 

@@ -1,11 +1,11 @@
 /**
- * Hints: writes that a node holds for a replica that could not be reached, and brings to it once it
- * is back.
+ * Hinted handoff: a node stores writes for an unreachable replica, and delivers them when it
+ * returns.
  *
- * <p>Read {@link coterie.replication.hint.HintKeeping}, {@link
- * coterie.replication.hint.HintDelivery} and {@code HintSession}, then {@link
- * coterie.replication.hint.MissedHints}: what becomes of a replica whose hints were lost. Nothing
- * here knows how a write comes to be a hint.
+ * <p>Start with {@link coterie.replication.hint.HintKeeping}, {@link
+ * coterie.replication.hint.HintDelivery} and {@link coterie.replication.hint.HintSession}. {@link
+ * coterie.replication.hint.MissedHints} repairs a replica whose hints were lost. The package does
+ * not decide which writes become hints.
  */
 @NullMarked
 package coterie.replication.hint;

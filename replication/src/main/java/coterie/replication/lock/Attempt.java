@@ -3,16 +3,17 @@ package coterie.replication.lock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a request makes of a lock as it finds it: the rules, without time or messages.
+ * The rules that decide a lock request's next step from the lock's current state, without time or
+ * messages.
  *
- * @param id by which the request knows again what it wrote, however often it had to try
+ * @param id lets the request recognise its own write across retries
  */
 record Attempt(LockRequest request, long id) {
 
     /** What is to be done next. */
     sealed interface Step {
 
-        /** Put this into the key, provided that nobody has changed it meanwhile. */
+        /** Write this state to the key, provided that the key is unchanged. */
         record Write(LockState next) implements Step {}
 
         /** The request is over, unless it can wait for the lock. */

@@ -12,8 +12,8 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * Finds out whether a lock has given a token. A key remembers its highest token for ever, so one
- * that a client made up would shut out every real holder. Safe from any thread.
+ * Checks whether a lock has issued a fencing token. A key keeps its highest token permanently, so a
+ * token that a client invented would lock out every real holder. Thread-safe.
  */
 public final class GivenTokens {
 

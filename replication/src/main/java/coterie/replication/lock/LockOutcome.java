@@ -3,12 +3,12 @@ package coterie.replication.lock;
 import coterie.replication.api.Failure;
 import java.time.Duration;
 
-/** How a request to a lock ended. */
+/** The result of a lock request. */
 public sealed interface LockOutcome {
 
     /**
-     * The token holds the lock. Its time counts from when the request was sent, since others may
-     * have begun to count before the answer arrived.
+     * The token holds the lock. The TTL counts from when the request was sent, because others may
+     * have started counting before the response arrived.
      *
      * @param token higher than that of any earlier holder
      */
@@ -42,7 +42,7 @@ public sealed interface LockOutcome {
      */
     record UnknownToken(long token, long newest) implements LockOutcome {}
 
-    /** It waited for the lock, until nobody was there to take it. */
+    /** The request waited for the lock until its client was gone. */
     enum Abandoned implements LockOutcome {
         ABANDONED
     }

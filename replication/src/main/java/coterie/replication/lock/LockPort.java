@@ -6,8 +6,8 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
 /**
- * All that locks know of the world. Everything happens on one thread: timers fire there, and
- * outcomes arrive there.
+ * The clock, timers, randomness and strong keys that locks use. Timers fire and outcomes arrive on
+ * one thread.
  */
 public interface LockPort {
 

@@ -2,7 +2,7 @@ package coterie.replication.lock;
 
 import java.time.Duration;
 
-/** What may be asked of a lock. */
+/** A request to acquire, inspect, renew or release a lock. */
 public sealed interface LockRequest {
 
     /** The lock that it is about. */
@@ -34,9 +34,9 @@ public sealed interface LockRequest {
     /** Asks who holds the lock. */
     record Show(LockName name) implements LockRequest {}
 
-    /** Lets the whole time of a lock begin anew. */
+    /** Restarts the lock's TTL. */
     record Renew(LockName name, long token) implements LockRequest {}
 
-    /** Gives a lock back before its time is over. */
+    /** Releases the lock before it expires. */
     record Release(LockName name, long token) implements LockRequest {}
 }

@@ -8,12 +8,12 @@ import coterie.storage.version.Content;
 import java.time.Duration;
 
 /**
- * What a lock's key holds. It is never deleted, so that tokens go on from the last one.
+ * The value of a lock's strong key. It is never deleted, so that fencing tokens keep increasing.
  *
- * @param token of whoever took the lock last
- * @param isHeld false once that one has released it
- * @param attempt the request that wrote this, by a random number: by it a request whose outcome is
- *     unknown finds out that it succeeded
+ * @param token the fencing token of the latest holder
+ * @param isHeld false once that holder has released the lock
+ * @param attempt the random id of the request that wrote this state, by which a request with an
+ *     unknown outcome detects its success
  */
 record LockState(long token, boolean isHeld, String owner, Duration ttl, long attempt) {
 

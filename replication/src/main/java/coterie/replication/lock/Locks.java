@@ -15,11 +15,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out requests to locks. Used on the thread of its port alone.
+ * Executes lock requests. Used only on the thread of its port.
  *
- * <p>No clock is shared. The holder counts its time from when it sent the request that gave it, and
- * others from when a replica first stored what that request wrote, which is later. They wait 3 %
- * longer, since two clocks of which each is wrong by 1 % are 1.01 / 0.99 = 1.0202 apart.
+ * <p>No clock is shared. The holder counts its TTL from when it sent the request. Others count from
+ * when a replica first stored that request's write, which is later. They wait 3% longer, because
+ * two clocks with 1% drift each can differ by a factor of 1.01 / 0.99 = 1.0202.
  */
 public final class Locks {
 
@@ -58,7 +58,7 @@ public final class Locks {
     }
 
     /**
-     * A write that may yet take effect, as long as the lock is as the write was to find it.
+     * A write that may still take effect while the lock has the version that the write expects.
      *
      * @param base the version that it was to replace, or null for none
      */

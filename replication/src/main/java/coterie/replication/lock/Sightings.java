@@ -6,8 +6,8 @@ import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 
 /**
- * Since when the current version of each lock has existed, at the latest. A version names one write
- * forever, and its holder started counting before anybody could see it.
+ * Caches the earliest time at which each lock's current version is known to have existed. A version
+ * identifies one write permanently, and its holder started counting before anyone could see it.
  */
 public final class Sightings {
 

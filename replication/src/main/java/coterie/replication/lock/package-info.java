@@ -1,12 +1,11 @@
 /**
- * Locks that run out unless their holder renews them, each with a token that only grows.
+ * Locks that expire unless their holder renews them, with increasing fencing tokens.
  *
- * <p>Read {@link coterie.replication.lock.LockRequest} and {@link
- * coterie.replication.lock.LockOutcome}, what may be asked and how it ends; {@code LockState}, what
- * the lock's strong key holds; {@code Attempt}, the rules; and {@link
- * coterie.replication.lock.Locks}, which carries requests out. A lock is nothing but a strong key
- * that is read, and changed on the condition that it is as it was read. Nothing here knows of
- * registers, replicas or HTTP.
+ * <p>{@link coterie.replication.lock.LockRequest} and {@link coterie.replication.lock.LockOutcome}
+ * are the API. {@link coterie.replication.lock.LockState} is the value of a lock's strong key,
+ * {@link coterie.replication.lock.Attempt} has the rules, and {@link
+ * coterie.replication.lock.Locks} executes requests. A lock is only a strong key that is read and
+ * then changed by compare-and-set. The package is independent of registers, replicas and HTTP.
  */
 @NullMarked
 package coterie.replication.lock;

@@ -8,8 +8,8 @@ import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
 
 /**
- * What nodes say to each other about the log on which they agree. It goes to the first shard of a
- * node, and matches nothing: what is an answer says so itself.
+ * A message of the metadata log's consensus protocol. It goes to a node's first shard. It is not
+ * matched to a request, because the enclosed message says what it responds to.
  */
 public record Consensus(Epoch epoch, LogMessage message) implements NodeMessage {
 

@@ -18,7 +18,7 @@ import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The bytes of what several messages hold. */
+/** Encodes and decodes the fields that several messages share. */
 final class Fields {
 
     private static final int PRESENT = 1;

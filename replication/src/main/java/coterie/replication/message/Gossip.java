@@ -8,8 +8,8 @@ import coterie.storage.codec.Output;
 import java.util.List;
 
 /**
- * What nodes say to each other to know who can be reached: requests, and their answers of the same
- * id. All of it goes to the first shard of a node.
+ * A message of the failure detector: a request, or a response with the same id. It goes to a node's
+ * first shard.
  */
 public sealed interface Gossip extends NodeMessage {
 
@@ -45,12 +45,13 @@ public sealed interface Gossip extends NodeMessage {
     }
 
     /**
-     * The node is there.
+     * Acknowledges a {@link Ping}.
      *
      * @param load how busy it is, 0 to 255
      * @param oldestHintMillis the age of the oldest hint that it holds for anybody, or {@link
      *     #NO_HINT}
-     * @param rumours what it has to tell; first its own refutation, or what is said of the receiver
+     * @param rumours the piggybacked rumours; first the sender's own refutation, or the rumour
+     *     about the receiver
      */
     record Pong(long id, Epoch epoch, int load, long oldestHintMillis, List<Rumour> rumours)
             implements Gossip {
@@ -114,8 +115,8 @@ public sealed interface Gossip extends NodeMessage {
     }
 
     /**
-     * What came of a {@link PingRequest}. A node that could not reach the target says so, to show
-     * that the asker itself is heard.
+     * The result of a {@link PingRequest}. A node also reports failure, to show that it heard the
+     * requester.
      */
     record Relayed(long id, Epoch epoch, boolean reached, List<Rumour> rumours) implements Gossip {
 
@@ -143,11 +144,11 @@ public sealed interface Gossip extends NodeMessage {
     }
 
     /**
-     * Compares what the sender believes of all members with what the receiver does. Answered by
-     * {@link PushPulled}.
+     * Reconciles the sender's view of all members with the receiver's. Answered by {@link
+     * PushPulled}.
      *
-     * @param digest of all that the sender believes
-     * @param states all that the sender believes, or nothing as long as the digests may be equal
+     * @param digest of the sender's view
+     * @param states the sender's view, or empty while the digests may be equal
      */
     record PushPull(long id, Epoch epoch, long digest, List<Rumour> states) implements Gossip {
 
@@ -174,10 +175,10 @@ public sealed interface Gossip extends NodeMessage {
     }
 
     /**
-     * What the node believes of all members.
+     * The responder's view of all members.
      *
-     * @param digest of all that it believes
-     * @param states all of it, or nothing if the digests were equal
+     * @param digest of that view
+     * @param states the view, or empty if the digests were equal
      */
     record PushPulled(long id, Epoch epoch, long digest, List<Rumour> states) implements Gossip {
 

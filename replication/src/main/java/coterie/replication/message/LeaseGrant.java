@@ -7,15 +7,15 @@ import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
 
 /**
- * The one that leads answers a {@link RingReport}. It goes to the first shard.
+ * The leader's response to a {@link RingReport}. It goes to the first shard.
  *
  * @param number of the report
- * @param given whether the lease is given that was asked for; it is not to a member that has yet to
- *     come to the leader's epoch
- * @param allHaveCome the epoch to which every member has come that may still answer strict requests
+ * @param given whether the lease is granted; it is denied to a member that has not reached the
+ *     leader's epoch
+ * @param allHaveCome the epoch reached by every member that may still serve strict requests
  * @param next the first slot that the leader has not learned
- * @param transfers how far all members are together at the leader's epoch, as far as they have told
- *     it, with {@link #MAX_RUNNING} running ones at most
+ * @param transfers the combined progress that members have reported for the leader's epoch, with at
+ *     most {@link #MAX_RUNNING} running transfers
  */
 public record LeaseGrant(
         long number, boolean given, Epoch allHaveCome, LogSlot next, TransferStatus transfers)

@@ -3,7 +3,7 @@ package coterie.replication.message;
 import coterie.ring.Epoch;
 import coterie.storage.codec.Output;
 
-/** What nodes say to each other. Every message carries the ring's epoch that its sender went by. */
+/** A message between nodes. Every message carries its sender's ring epoch. */
 public sealed interface Message permits Request, Reply, NodeMessage {
 
     /**

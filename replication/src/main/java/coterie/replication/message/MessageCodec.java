@@ -7,12 +7,12 @@ import coterie.storage.codec.Output;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of a message: its kind, its id, the epoch, then what it lays out itself. {@code
- * replication/WIRE-FORMAT.md} has the layout.
+ * Encodes and decodes a message as its kind, id, epoch and body. {@code replication/WIRE-FORMAT.md}
+ * has the layout.
  *
- * <p>A newer version may append fields to any message, which this one ignores, and may add kinds.
- * Kinds below {@link #FIRST_REPLY} are requests and the others replies, so that an older node can
- * answer even a request that it does not know.
+ * <p>A newer version may add kinds, and may append fields to any message, which this version
+ * ignores. Kinds below {@link #FIRST_REPLY} are requests and the others are replies, so an older
+ * node can respond even to a request that it does not know.
  */
 public final class MessageCodec {
 
@@ -21,7 +21,7 @@ public final class MessageCodec {
 
     private MessageCodec() {}
 
-    /** What a frame turned out to be. */
+    /** The result of decoding a frame. */
     public sealed interface Decoded {}
 
     /** A message that this version knows. */

@@ -1,6 +1,6 @@
 package coterie.replication.message;
 
-/** What concerns a node as a whole, and no key of it. It goes to the node's first shard. */
+/** A message for a node as a whole rather than for a key. It goes to the node's first shard. */
 public sealed interface NodeMessage extends Message
         permits Gossip, Consensus, RingReport, LeaseGrant, Remember, Remembered, Position {
 

@@ -17,7 +17,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of a write's outcome, as the coordinator tells it to the node that forwarded the write.
+ * Encodes and decodes a write's outcome, which the coordinator returns to the node that forwarded
+ * the write.
  */
 @SuppressWarnings(
         "EnumOrdinal") // the enums promise to be appended to only, and a golden test holds them to

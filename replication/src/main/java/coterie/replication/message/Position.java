@@ -6,11 +6,12 @@ import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
 
 /**
- * How far the sender's storage has progressed. It precedes replies, and has no response.
+ * A report of the sender's storage position, for rollback detection. It precedes replies, and has
+ * no response.
  *
- * @param life the random name of the sender's life
+ * @param life the random id of the sender's current run
  * @param position the sum of its shards' durable commit numbers
- * @param order of that life among the sender's lives
+ * @param order the rank of that run among the sender's runs
  */
 public record Position(Epoch epoch, long life, long position, long order) implements NodeMessage {
 

@@ -15,11 +15,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The answer to a {@link RegisterRequest} of the same id. */
+/** The reply to the {@link RegisterRequest} with the same id. */
 public sealed interface RegisterReply extends Reply {
 
     /**
-     * What the replica says.
+     * An acceptor's response.
      *
      * @param ageNanos how long it has held the version of a lock that it reports, or 0
      */
@@ -57,7 +57,7 @@ public sealed interface RegisterReply extends Reply {
         }
     }
 
-    /** How the client's request ended. */
+    /** The result of a forwarded client request. */
     record Settled(long id, Epoch epoch, RegisterOutcome outcome) implements RegisterReply {
 
         static final int KIND = 0xB1;
@@ -96,7 +96,7 @@ public sealed interface RegisterReply extends Reply {
             registers = List.copyOf(registers);
         }
 
-        /** One of them. */
+        /** One register of a page. */
         public record Held(Key key, Question.Copy copy) {}
 
         @Override
@@ -197,7 +197,7 @@ public sealed interface RegisterReply extends Reply {
         }
     }
 
-    /** The keys of which the replica holds a lower ballot than it was told. */
+    /** The keys for which the replica has a lower ballot than the requester. */
     record Behind(long id, Epoch epoch, List<Key> keys) implements RegisterReply {
 
         static final int KIND = 0xB4;

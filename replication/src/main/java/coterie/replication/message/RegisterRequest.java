@@ -18,8 +18,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What nodes ask of each other about strong keys. Refused where their rings are of different
- * epochs.
+ * A request between nodes about strong keys. It is rejected if their epochs differ.
  *
  * @param <R> the reply
  */
@@ -37,7 +36,7 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
         return true;
     }
 
-    /** Asks a replica. Answered by {@link RegisterReply.Said}. */
+    /** A request to an acceptor. Answered by {@link RegisterReply.Said}. */
     record Ask(long id, Epoch epoch, Key key, Question question, int timeoutMillis)
             implements RegisterRequest<RegisterReply.Said> {
 
@@ -139,11 +138,13 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
     }
 
     /**
-     * Asks for the next registers of a partition, for one who has yet to learn what was chosen.
-     * Answered by {@link RegisterReply.Registers}; refused by who does not know it all itself.
+     * Requests the next page of a partition's registers, for a replica that has yet to learn the
+     * chosen values. Answered by {@link RegisterReply.Registers}, or rejected by a replica that is
+     * itself incomplete.
      *
      * @param after the last key of the page before, or null
-     * @param salvages whether whatever is left is wanted, since an operator has accepted a loss
+     * @param salvages whether incomplete data is acceptable, because an operator has accepted a
+     *     loss
      */
     record Fetch(long id, Epoch epoch, PartitionId partition, @Nullable Key after, boolean salvages)
             implements RegisterRequest<RegisterReply.Registers> {
@@ -178,11 +179,10 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
     }
 
     /**
-     * Asks for the next registers of a bucket in one partition, with or without a value, in the
-     * byte order of their keys. Answered by {@link RegisterReply.Listed}; refused by who does not
-     * know all that was chosen.
+     * Requests the next registers of a bucket in one partition, with or without a value, in key
+     * byte order. Answered by {@link RegisterReply.Listed}, or rejected by an incomplete replica.
      *
-     * @param keys which ones, as of ordinary keys
+     * @param keys the range, as for ordinary keys
      */
     record ListRegisters(Request.ListKeys keys) implements RegisterRequest<RegisterReply.Listed> {
 

@@ -6,11 +6,11 @@ import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
 
 /**
- * A node that has started asks another member what that remembers of it, or has it remember this
- * life. It goes to the first shard, and is answered by {@link Remembered}.
+ * A starting node's request that a member return, or store, the node's latest run, for rollback
+ * detection. It goes to the first shard, and the response is {@link Remembered}.
  *
- * @param life the life's random name, or 0 where the node only asks
- * @param marks how far it has come
+ * @param life the random id of the run to store, or 0 for a pure query
+ * @param marks the run's progress counter
  * @param position as in {@link Position}
  * @param order as in {@link Position}, or 0 if unknown
  */

@@ -6,11 +6,11 @@ import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
 
 /**
- * The last life of a member that another one has written down, on its disk: it answers {@link
- * Remember}.
+ * The response to {@link Remember}: the requester's latest run that the responder has stored on
+ * disk.
  *
- * @param life the life's name, or 0 where nothing is remembered
- * @param marks how far it had come
+ * @param life the run's id, or 0 if none is stored
+ * @param marks the run's progress counter
  * @param position as in {@link Position}
  * @param order as in {@link Position}, or 0 if unknown
  */

@@ -16,7 +16,7 @@ import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The answer to a {@link RepairRequest}. */
+/** The reply to a {@link RepairRequest}. */
 public sealed interface RepairReply extends Reply {
 
     /**
@@ -91,7 +91,7 @@ public sealed interface RepairReply extends Reply {
         }
     }
 
-    /** The leaves are those of the records now. */
+    /** The leaves now match the records. */
     record Rehashed(long id, Epoch epoch) implements RepairReply {
 
         static final int KIND = 0x92;
@@ -106,11 +106,12 @@ public sealed interface RepairReply extends Reply {
     }
 
     /**
-     * What the peer says to a collection.
+     * The peer's response to a phase of a tombstone purge.
      *
-     * @param which the places, in the request, of what it agrees to forget, or has forgotten
-     * @param idle for each place the part of a context that it agrees to forget; or none at all,
-     *     where it was asked of tombstones alone
+     * @param which the indexes, in the request, of the entries that it agrees to purge or has
+     *     purged
+     * @param idle for each index, the part of a context that it agrees to prune; empty if the
+     *     request had only tombstones
      */
     record Collected(long id, Epoch epoch, BitSet which, List<CausalContext> idle)
             implements RepairReply {
@@ -211,7 +212,7 @@ public sealed interface RepairReply extends Reply {
         }
     }
 
-    /** What a replica holds of a key. */
+    /** A replica's record of a key. */
     record Copy(Key key, SharedRecord record) {}
 
     /**

@@ -16,9 +16,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one replica of a partition asks of another to find and mend where they differ, and to forget
- * together what was deleted. Refused where their rings are of different epochs, and by a node that
- * is no replica of the partition.
+ * A request between replicas of a partition to find and repair differences, or to purge tombstones
+ * together. It is rejected if their epochs differ, or if the receiver is not a replica of the
+ * partition.
  *
  * @param <R> the reply
  */
@@ -157,8 +157,8 @@ public sealed interface RepairRequest<R extends RepairReply> extends Request<R> 
     }
 
     /**
-     * Asks the peer to compute leaves of its trees anew, since they are not that of its records.
-     * Answered by {@link RepairReply.Rehashed}.
+     * Asks the peer to recompute tree leaves that do not match its records. Answered by {@link
+     * RepairReply.Rehashed}.
      */
     record RehashLeaves(long id, Epoch epoch, PartitionId partition, int firstLeaf, int lastLeaf)
             implements RepairRequest<RepairReply.Rehashed> {
@@ -191,10 +191,10 @@ public sealed interface RepairRequest<R extends RepairReply> extends Request<R> 
     }
 
     /**
-     * Asks about records of nothing but tombstones, which are to go, and about others whose
-     * contexts are to be shortened. Answered by {@link RepairReply.Collected}.
+     * Runs one phase of purging records that hold only tombstones, and of pruning the contexts of
+     * other records. Answered by {@link RepairReply.Collected}.
      *
-     * @param phase what about them
+     * @param phase the phase to run
      * @param after the key after which the peer finds the first of them among its own
      * @param tombstones in the order of records, 1 to {@value #MAX_TOMBSTONES}
      */
@@ -376,7 +376,7 @@ public sealed interface RepairRequest<R extends RepairReply> extends Request<R> 
         }
     }
 
-    /** The two steps of a collection. The ordinals go over the wire: append only. */
+    /** The two phases of a purge. The ordinals go over the wire: append only. */
     enum Phase {
         /** Does the peer hold just these, and may they go for all that it knows? */
         AGREE,

@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The answer to a {@link Request} of the same id. */
+/** The reply to the {@link Request} with the same id. */
 @SuppressWarnings("EnumOrdinal") // the enum promises to be appended to only, and a test holds it
 public sealed interface Reply extends Message
         permits Reply.Explained,
@@ -33,7 +33,7 @@ public sealed interface Reply extends Message
                 RepairReply {
 
     /**
-     * What the replica holds.
+     * The replica's record of a key.
      *
      * @param verified whether a strict read may count this reply
      * @param isKnown whether it holds what {@link Request.Read#known} stands for; the record is
@@ -118,7 +118,7 @@ public sealed interface Reply extends Message
         }
     }
 
-    /** How the write ended that was forwarded. */
+    /** The result of a forwarded write. */
     record Forwarded(long id, Epoch epoch, WriteOutcome outcome) implements Reply {
 
         static final int KIND = 0x83;
@@ -199,7 +199,7 @@ public sealed interface Reply extends Message
         }
     }
 
-    /** The shard is there. */
+    /** Acknowledges a probe of a shard. */
     record Present(long id, Epoch epoch) implements Reply {
 
         static final int KIND = 0x8A;
@@ -213,7 +213,7 @@ public sealed interface Reply extends Message
         public void encode(Output out) {}
     }
 
-    /** What a node says about itself. */
+    /** A node's status report. */
     record Reported(long id, Epoch epoch, String text) implements Reply {
 
         static final int KIND = 0x8B;
@@ -309,7 +309,7 @@ public sealed interface Reply extends Message
         }
     }
 
-    /** The steps of a traced request that was handed on. Its reply follows under the same id. */
+    /** The trace steps of a forwarded request. Its reply follows with the same id. */
     record Explained(long id, Epoch epoch, List<Trace.Step> steps) implements Reply {
         static final int KIND = 0xC0;
 

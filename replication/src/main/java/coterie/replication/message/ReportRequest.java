@@ -7,7 +7,7 @@ import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
 
-/** Asks a node about itself. It goes to the node's first shard. */
+/** A request for a node's status report. It goes to the node's first shard. */
 public record ReportRequest(long id, Epoch epoch, String topic) implements Request<Reply.Reported> {
 
     static final int KIND = 0x0A;

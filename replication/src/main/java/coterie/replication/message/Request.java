@@ -21,9 +21,9 @@ import coterie.storage.version.Value;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one node asks of another. It goes to the shard that has the request's key or partition.
+ * A request from one node to another. It goes to the shard that owns its key or partition.
  *
- * @param <R> the reply, where the request is served; {@link Reply.Refused} where it is not
+ * @param <R> the reply if the request is served; otherwise the reply is {@link Reply.Refused}
  */
 public sealed interface Request<R extends Reply> extends Message
         permits Request.Read,
@@ -423,8 +423,8 @@ public sealed interface Request<R extends Reply> extends Message
     }
 
     /**
-     * Asks whether the shard that has the partition is there. Answered by {@link Reply.Present} at
-     * once; an older node refuses it, which says as much.
+     * Checks that the shard that owns the partition is alive. Answered immediately by {@link
+     * Reply.Present}. An older node rejects it, which proves the same.
      */
     record Probe(long id, Epoch epoch, PartitionId partition) implements Request<Reply.Present> {
 

@@ -6,13 +6,12 @@ import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
 
 /**
- * A member tells the one that leads which epoch it has come to, and asks for a lease. It goes to
- * the first shard, and is answered by a {@link LeaseGrant}.
+ * A member's report of its epoch to the leader, which also requests a lease. It goes to the first
+ * shard, and the response is a {@link LeaseGrant}.
  *
- * @param number names the question, at random: no other one, of another life of the member either,
- *     has it
- * @param transfers how far the member is with what it fetches and hands over at that epoch, with
- *     {@link TransferStatus#MAX_RUNNING} running ones at most
+ * @param number a random request id, unique even across the member's restarts
+ * @param transfers the member's progress with fetches and handovers in that epoch, with at most
+ *     {@link TransferStatus#MAX_RUNNING} running transfers
  */
 public record RingReport(long number, TransferStatus transfers) implements NodeMessage {
 

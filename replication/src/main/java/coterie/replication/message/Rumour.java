@@ -8,17 +8,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What somebody says of a member.
+ * A gossiped claim that a member is alive, suspect or dead.
  *
- * <p>Of two rumours of one member the one of the higher incarnation is the newer, and of the same
- * incarnation the worse one (Das, Gupta, Motivala, "SWIM", DSN 2002, §4.2). This is a total order,
- * so whoever has heard the same rumours, in whatever order and however often, believes the same.
+ * <p>Of two rumours about one member, the one with the higher incarnation wins, and with equal
+ * incarnations the worse state wins (Das, Gupta, Motivala, "SWIM", DSN 2002, §4.2). This order is
+ * total, so nodes that have received the same rumours agree, regardless of order and duplicates.
  *
- * @param member of whom
- * @param state what is said
- * @param incarnation which of the member's own claims to be alive this answers: a number that the
- *     member alone raises, to refute what is said of it
- * @param by who found it out; of {@link State#ALIVE} the member itself
+ * @param member the subject of the rumour
+ * @param state the claimed state
+ * @param incarnation the member's incarnation number, which only the member raises, to refute a
+ *     rumour
+ * @param by the node that observed the state; for {@link State#ALIVE}, the member itself
  */
 @SuppressWarnings("EnumOrdinal") // the enum promises to be appended to only, and a test holds it
 public record Rumour(NodeId member, State state, long incarnation, NodeId by) {

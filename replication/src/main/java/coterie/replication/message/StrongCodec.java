@@ -23,8 +23,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of a request to a strong key and of its outcome, in messages and in the records of
- * transactions.
+ * Encodes and decodes requests for strong keys and their outcomes, in messages and in transaction
+ * records.
  */
 public final class StrongCodec {
 

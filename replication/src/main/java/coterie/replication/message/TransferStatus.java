@@ -10,19 +10,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How far a shard is with what it fetches, and hands over, while the ring changes; or all shards of
- * a node, or all nodes, together.
+ * The progress of fetches and handovers in a ring change, for a shard, a node or the whole cluster.
  *
- * @param epoch the one that it goes by
- * @param fetchesLeft replicas to be made that were not yet compared with all that held the
- *     partition until now; 0 where there are none to be made
- * @param handoversLeft partitions of which this node holds records that are no longer its own, and
- *     hints of which the target is none of the cluster any more, neither being known to be held by
- *     those whose they are now
- * @param dropsLeft partitions of which records that are no longer its own are not yet dropped
+ * @param epoch the epoch that the status refers to
+ * @param fetchesLeft new replicas that have not yet been compared with all old replicas of their
+ *     partition; 0 if there are no new replicas
+ * @param handoversLeft partitions with records that this node no longer owns, and hints for former
+ *     members, that the new owners are not yet known to hold
+ * @param dropsLeft partitions with records that the node no longer owns and has not yet dropped
  * @param keysDone keys that were fetched since the change began
- * @param bytesDone of these
- * @param running what is being fetched now, of one node at most {@value #MAX_RUNNING}
+ * @param bytesDone the size of those keys' records
+ * @param running the fetches in progress, at most {@value #MAX_RUNNING} per node
  */
 public record TransferStatus(
         Epoch epoch,
@@ -43,12 +41,12 @@ public record TransferStatus(
     }
 
     /**
-     * A partition on its way.
+     * A partition transfer in progress.
      *
-     * @param from who has it
-     * @param to who is to have it
-     * @param keysSent so many keys have come
-     * @param keysTotal of so many, as far as is known
+     * @param from the source
+     * @param to the destination
+     * @param keysSent the keys received so far
+     * @param keysTotal the total number of keys, as far as it is known
      */
     public record Running(
             PartitionId partition, NodeId from, NodeId to, long keysSent, long keysTotal) {}

@@ -1,9 +1,9 @@
 /**
- * What nodes say to each other, and its binary form.
+ * The messages between nodes, and their binary encoding.
  *
- * <p>Read {@link coterie.replication.message.Request}, then {@link
- * coterie.replication.message.Reply}. Nothing here knows of sockets or of what a message makes its
- * receiver do.
+ * <p>Start with {@link coterie.replication.message.Request}, then {@link
+ * coterie.replication.message.Reply}. The package is independent of sockets and of how messages are
+ * handled.
  */
 @NullMarked
 package coterie.replication.message;

@@ -14,8 +14,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The bytes of a {@link DurableState}: the version of the layout, then its components in their
- * order. Of the entries only the first one's slot is told: there are no gaps.
+ * Encodes and decodes a {@link DurableState}: the format version, then its components in order.
+ * Entries have no gaps, so only the first one's slot is encoded.
  */
 public final class DurableStateCodec {
 

@@ -19,7 +19,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The bytes of a log's parts. */
+/** Encodes and decodes the fields of the metadata log's messages and durable state. */
 final class LogFields {
 
     private static final int COMMAND = 1;

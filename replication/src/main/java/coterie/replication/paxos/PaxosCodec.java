@@ -17,8 +17,8 @@ import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
 
 /**
- * The bytes of a {@link LogMessage}: the version of the layout, its kind, the generation, then what
- * the kind brings, in the order of the record's components.
+ * Encodes and decodes a {@link LogMessage}: the format version, the kind, the generation, then the
+ * record's components in order.
  */
 public final class PaxosCodec {
 

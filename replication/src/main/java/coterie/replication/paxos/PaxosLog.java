@@ -19,8 +19,8 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * Begins, opens and recovers a node's part in the log on which the cluster agrees. That Multi-Paxos
- * keeps it is known in this package alone.
+ * Creates, opens and recovers a node's replica of the metadata log. Only this package knows that
+ * the log uses Multi-Paxos.
  */
 public final class PaxosLog {
 

@@ -1,10 +1,10 @@
 /**
- * The cluster's log as Multi-Paxos keeps it: how it is begun and opened, and the bytes of what is
- * said and stored about it.
+ * Binds the metadata log to Multi-Paxos: creates and opens the log, and encodes its messages and
+ * durable state.
  *
- * <p>Read {@link coterie.replication.paxos.PaxosLog}, {@link coterie.replication.paxos.PaxosCodec},
- * then {@link coterie.replication.paxos.DurableStateCodec}. All others go by the port in {@code
- * coterie.consensus}. What a command of the log means is not known here.
+ * <p>Start with {@link coterie.replication.paxos.PaxosLog}, then {@link
+ * coterie.replication.paxos.PaxosCodec} and {@link coterie.replication.paxos.DurableStateCodec}.
+ * Other packages use the interface in {@code coterie.consensus}. Commands are opaque here.
  */
 @NullMarked
 package coterie.replication.paxos;

@@ -4,11 +4,11 @@ import coterie.replication.register.Register.Knowledge;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A replica's part for one strong key: an acceptor of CASPaxos, over what is stored. Whoever asks
- * it stores what it has become, and syncs that, before the answer leaves.
+ * The CASPaxos acceptor for one strong key, as rules over the stored state. The caller must store
+ * and sync the new state before it sends the response.
  *
- * <p>A copy that another replica sends is kept if it is newer, whatever was promised, but never
- * counts as a vote: as a vote it would break the promise, and refused it would leave a newcomer
+ * <p>A copy from another replica is stored if it is newer, regardless of promises, but never counts
+ * as a vote. Counting it would break the promise, and rejecting it would leave a new replica
  * without the value.
  */
 public final class Acceptor {

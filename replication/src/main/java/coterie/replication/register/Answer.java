@@ -1,15 +1,16 @@
 package coterie.replication.register;
 
-/** What a replica of a strong key says. */
+/** An acceptor's response to a {@link Question}. */
 public sealed interface Answer {
 
     /**
-     * What it holds, and to a {@link Question.Prepare} its promise as well.
+     * The acceptor's state. In response to {@link Question.Prepare} it is also a promise.
      *
      * @param ballot of the state
-     * @param voted whether it has voted for the state in that ballot, and not only heard of it
-     * @param whole whether it knows all that it ever voted for; if not, it counts in no quorum of
-     *     those who are asked what was chosen
+     * @param voted whether the acceptor voted for the state in that ballot, rather than only copied
+     *     it
+     * @param whole whether the acceptor still knows all its votes; if not, it counts in no quorum
+     *     that determines the chosen state
      */
     record Known(Ballot ballot, boolean voted, boolean whole, State state) implements Answer {
 
@@ -25,9 +26,9 @@ public sealed interface Answer {
      */
     record Voted(boolean nextPromised) implements Answer {}
 
-    /** It has promised more. */
+    /** The acceptor has promised a higher ballot. */
     record Refused(Ballot promised) implements Answer {}
 
-    /** Whether it does hold, or has done, what was asked. */
+    /** Whether the acceptor holds the requested state, or has performed the requested action. */
     record Holds(boolean isSo) implements Answer {}
 }

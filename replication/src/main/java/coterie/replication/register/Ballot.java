@@ -1,15 +1,15 @@
 package coterie.replication.register;
 
 /**
- * The number of a proposal. There is one state for each, ever.
+ * A CASPaxos ballot number. At most one state is ever proposed in a ballot.
  *
- * <p>The epoch stands in front, so that all that was promised by an earlier ring is void. The life
- * is drawn at random at each start of a node, so that no two proposers, and no two lives of one,
- * use the same ballot.
+ * <p>The epoch is the most significant part, so a new ring voids all earlier promises. The life is
+ * chosen at random each time a node starts, so no two proposers, and no two runs of one proposer,
+ * share a ballot.
  *
- * @param epoch of the ring by which it is proposed
- * @param round which the proposer raises above all that it has met
- * @param life of the proposer, above 0 but in a bound
+ * @param epoch the ring epoch of the proposal
+ * @param round a counter that the proposer raises above all that it has seen
+ * @param life the id of the proposer's run; positive except in a ballot that serves as a bound
  */
 public record Ballot(long epoch, long round, long life) implements Comparable<Ballot> {
 

@@ -1,12 +1,12 @@
 package coterie.replication.register;
 
-/** What must hold of a register for a write to take effect. */
+/** The precondition of a write to a register. */
 public sealed interface Condition {
 
     /** Whether it holds. */
     boolean holds(State state);
 
-    /** Nothing. */
+    /** No precondition. */
     enum Always implements Condition {
         ALWAYS;
 
@@ -26,7 +26,7 @@ public sealed interface Condition {
         }
     }
 
-    /** The key has the value that this write left. */
+    /** The key still has this version. */
     record Unchanged(Version since) implements Condition {
 
         /**

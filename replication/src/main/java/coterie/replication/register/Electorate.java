@@ -8,10 +8,10 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Who decides on a strong key: its primaries by the ring, and by the next one, too, while the ring
- * changes. A quorum is a majority of each list.
+ * The acceptors of a strong key: its primaries in the current ring, and during a ring change also
+ * in the next ring. A quorum is a majority of each list.
  *
- * @param lists that of the ring that is, and the one to come, if any
+ * @param lists the primaries in the current ring, and in the next one if there is one
  */
 public record Electorate(List<List<NodeId>> lists) {
 

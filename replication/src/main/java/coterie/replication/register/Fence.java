@@ -1,12 +1,12 @@
 package coterie.replication.register;
 
 /**
- * A token of a lock: the one with which a request comes, or the highest that has touched a key.
+ * A lock's fencing token: the one that a request carries, or the highest that a key has seen.
  *
- * <p>Tokens of a lock only grow. So whoever held it, was paused, and goes on after somebody else
- * has taken it, comes with the lower one, and is refused.
+ * <p>A lock's tokens only increase. A holder that was paused, and resumes after another has taken
+ * the lock, has the lower token and is rejected.
  *
- * @param lock its name
+ * @param lock the lock's name
  * @param token never negative
  */
 public record Fence(String lock, long token) {

@@ -5,12 +5,13 @@ import coterie.storage.version.Value;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transaction's claim on a key. It keeps all other writes out, and the transaction's record says
- * whether it counts.
+ * A transaction's provisional write to a key. It blocks all other writes, and the transaction
+ * record decides whether it takes effect.
  *
  * @param id of the transaction
- * @param attempt which of its tries made the claim; the version of all that this try writes
- * @param next what the key becomes, or null where it is only checked
+ * @param attempt the attempt that placed the intent, which is also the version of all that
+ *     attempt's writes
+ * @param next the key's new value, or null if the key is only checked
  */
 public record Intent(String id, Version attempt, @Nullable Value next) {
 

@@ -5,11 +5,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What some proposals, one after the other, make of a state.
+ * The result of applying a batch of proposals to a register's state, in order.
  *
- * <p>A token is recorded before anything else is looked at, also by a read, and by a write whose
- * condition fails: whoever has learned what the key holds may count on it that no lower token
- * changes that. Nothing is lost where it is recorded twice, or for a client that has given up.
+ * <p>A fencing token is recorded before any other check, even by a read or by a write whose
+ * condition fails. A client that has learned the key's value can thus rely on no lower token
+ * changing it. Recording a token twice, or for a client that has given up, is harmless.
  */
 final class Judgement {
 

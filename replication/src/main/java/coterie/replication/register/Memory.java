@@ -4,18 +4,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The last writes of a register, by which a proposer that heard no votes finds out whether its
- * write has taken effect.
+ * A register's recent writes. A proposer that received no votes uses them to find out whether its
+ * write took effect.
  *
- * @param runs the oldest first
- * @param forgotten the highest ballot of a write that is not among them any more
+ * @param runs oldest first
+ * @param forgotten the highest ballot of a write that has been evicted
  */
 public record Memory(List<Run> runs, Ballot forgotten) {
 
     /** So many runs are remembered, and all of the last round. */
     static final int MOST_RUNS = 4;
 
-    /** Writes that one proposer made in one ballot, with neighbouring numbers. */
+    /** Consecutively numbered writes of one proposer in one ballot. */
     public record Run(Ballot ballot, long life, long first, long last) {
 
         private boolean has(Version version) {

@@ -2,7 +2,7 @@ package coterie.replication.register;
 
 import org.jspecify.annotations.Nullable;
 
-/** What became of a {@link Wish}. */
+/** The result of a {@link Wish}. */
 public sealed interface Outcome {
 
     /**
@@ -31,16 +31,17 @@ public sealed interface Outcome {
     }
 
     /**
-     * Nothing was changed: the write's receipt may be in the archive, or some should go there.
+     * Nothing was changed, because the write's receipt may be in the archive, or because receipts
+     * must be archived first.
      *
      * @param seen all receipts up to their latest ballot
      */
     record AskArchive(Receipts seen) implements Outcome {}
 
     /**
-     * The key is guarded, by a higher token or by another lock, and the request changed nothing.
+     * A higher fencing token, or one of another lock, guards the key. Nothing was changed.
      *
-     * @param by what has touched the key
+     * @param by the token that the key has seen
      */
     record Fenced(Fence by) implements Outcome {}
 
@@ -49,7 +50,10 @@ public sealed interface Outcome {
         UNKNOWN
     }
 
-    /** Too few replicas were in reach. Nothing was changed, though a token may be recorded. */
+    /**
+     * Too few replicas were reachable. Nothing was changed, though a fencing token may have been
+     * recorded.
+     */
     enum NotDone implements Outcome {
         NOT_DONE
     }

@@ -1,15 +1,17 @@
 package coterie.replication.register;
 
 /**
- * What a replica knows of all strong keys of a partition together.
+ * The acceptor state that a replica shares among all strong keys of a partition.
  *
- * @param epoch the last one to which it has come: it takes part in no earlier one any more
- * @param part which it has in that epoch
- * @param since the epoch in which it began to hold the partition, with nothing; registers of an
- *     earlier time count as gone
- * @param whole whether it has learned all that was chosen before
- * @param floor promised for every key of which it holds no register
- * @param high no lower than any ballot promised here: what a damaged register may have promised
+ * @param epoch the latest epoch that the replica has reached; it no longer takes part in earlier
+ *     ones
+ * @param part its role in that epoch
+ * @param since the epoch in which it became a replica, starting empty; older registers count as
+ *     absent
+ * @param whole whether it has learned everything that was chosen before
+ * @param floor the ballot promised for every key without a register
+ * @param high an upper bound on all ballots promised here, which a corrupt register is assumed to
+ *     have promised
  */
 public record PartitionState(
         long epoch, Part part, long since, boolean whole, Ballot floor, Ballot high) {

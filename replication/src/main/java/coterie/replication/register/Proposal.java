@@ -3,7 +3,7 @@ package coterie.replication.register;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A wish on its way through a {@link Proposer}, the only one that ever works on it. */
+/** A {@link Wish} in progress in a {@link Proposer}. No other proposer ever handles it. */
 public final class Proposal {
 
     private final Wish wish;

@@ -13,18 +13,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes one strong key: a proposer of CASPaxos.
+ * The CASPaxos proposer for one strong key.
  *
- * <p>In each round it learns from a majority what is chosen, applies all that waits to it, and has
- * a majority vote for the outcome. Along with the vote each replica promises the next ballot, so
- * that the next round begins with the voting, from the state that this one has left.
+ * <p>In each round it learns the chosen state from a majority, applies all waiting proposals, and
+ * has a majority vote for the result. Each vote also promises the next ballot, so the next round
+ * can skip phase 1 and start from this round's state.
  */
 public class Proposer {
 
     /** The most proposals of one round. */
     static final int MOST_IN_ROUND = 64;
 
-    /** How it reaches the replicas. */
+    /** The proposer's connection to the acceptors. */
     public interface Port {
 
         /** The epoch by which it goes now. */

@@ -1,16 +1,16 @@
 package coterie.replication.register;
 
-/** What a replica of a strong key is asked. */
+/** A request to an acceptor of a strong key. */
 public sealed interface Question {
 
-    /** What it holds. */
+    /** Requests the acceptor's state. */
     enum Read implements Question {
         READ,
         /** Without the value, which another replica sends. */
         OUTLINE
     }
 
-    /** Phase 1 of a round: to take part in no lower ballot any more, and to say what it holds. */
+    /** Phase 1: requests a promise to ignore lower ballots, and the acceptor's state. */
     record Prepare(Ballot ballot) implements Question {}
 
     /**
@@ -21,15 +21,15 @@ public sealed interface Question {
      */
     record Accept(Ballot ballot, State state, Ballot next) implements Question {}
 
-    /** To take note of what another replica holds. */
+    /** Offers another replica's state. */
     record Copy(Ballot ballot, State state) implements Question {}
 
     /**
-     * Whether it has voted in this ballot for a tombstone that no lock guards, and holds nothing
-     * later.
+     * Asks whether the acceptor voted for an unfenced tombstone in this ballot, and holds nothing
+     * newer.
      */
     record Hold(Ballot ballot) implements Question {}
 
-    /** To forget a tombstone, for which all have voted in this ballot. */
+    /** Purges a tombstone for which all acceptors voted in this ballot. */
     record Drop(Ballot ballot) implements Question {}
 }

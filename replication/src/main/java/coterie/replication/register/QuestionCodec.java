@@ -6,7 +6,7 @@ import coterie.storage.codec.Output;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of questions and answers about registers.
+ * Encodes and decodes acceptor requests and responses.
  *
  * <pre>
  * question   u8: 0 read; 1 prepare, a ballot; 2 accept, a ballot, a state, a ballot; 3 copy, a ballot

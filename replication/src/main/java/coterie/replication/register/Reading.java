@@ -6,14 +6,15 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Answers a proposal without changing anything: where a majority has voted in one ballot, its state
- * was chosen, and nothing later was when the first of them was asked.
+ * Resolves a proposal by a quorum read, without changing the register. If a majority voted in one
+ * ballot, its state was chosen, and no later state had been chosen when the first of them was
+ * queried.
  *
- * <p>Only answers to questions that were asked since the proposal came count.
+ * <p>Only responses to requests sent after the proposal arrived count.
  */
 public class Reading {
 
-    /** How far it is. */
+    /** The state of the read. */
     public enum Progress {
         /** More answers may tell. */
         OPEN,

@@ -5,13 +5,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answers that a register gave to writes with a request id.
+ * The stored results of a register's writes that had a request id.
  *
- * <p>A receipt is chosen together with its write, so neither is there without the other. All
- * receipts travel with each vote, so they are moved to an archive once there are a few.
+ * <p>A receipt is chosen atomically with its write. Every vote carries all receipts, so they move
+ * to an archive once there are a few.
  *
- * @param kept the oldest first
- * @param archived the receipts up to this ballot are in the archive, and here no more
+ * @param kept oldest first
+ * @param archived the receipts up to this ballot have moved to the archive
  */
 public record Receipts(List<Receipt> kept, Ballot archived) {
 
@@ -25,11 +25,11 @@ public record Receipts(List<Receipt> kept, Ballot archived) {
     static final int MOST = 128;
 
     /**
-     * One answer.
+     * The result of one write.
      *
-     * @param ballot of the round that gave it
+     * @param ballot of the round that produced it
      * @param isWritten false where the condition failed
-     * @param version that the answer names, or null
+     * @param version the version in the response, or null
      */
     public record Receipt(
             RequestId id, Ballot ballot, boolean isWritten, @Nullable Version version) {}

@@ -1,13 +1,13 @@
 package coterie.replication.register;
 
 /**
- * One strong key as a replica holds it.
+ * An acceptor's stored state for one strong key.
  *
- * @param since as that of the partition when it was stored
- * @param promised it takes part in no ballot below
+ * @param since the partition's {@code since} epoch when the register was stored
+ * @param promised the acceptor ignores lower ballots
  * @param ballot of the state
- * @param voted whether it has voted for the state in that ballot, and not only heard of it
- * @param knowledge whether there may have been votes of which it does not know
+ * @param voted whether the acceptor voted for the state in that ballot, rather than only copied it
+ * @param knowledge whether the acceptor may have lost earlier votes
  */
 public record Register(
         long since,

@@ -14,7 +14,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of registers, in cells and in messages.
+ * Encodes and decodes registers, in cells and in messages.
  *
  * <pre>
  * ballot     varint epoch, varint round, u64 life
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * partition  u8 flags: 1 whole, 2 coming, 4 a member; varint epoch; varint since; floor; high
  * </pre>
  *
- * <p>What follows these is of a newer version, and ignored.
+ * <p>Trailing bytes belong to a newer version, and are ignored.
  */
 public final class RegisterCodec {
 

@@ -7,11 +7,11 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
 /**
- * How a write is known again that a client sends more than once.
+ * The idempotency key that identifies a write when a client resends it.
  *
  * @param high the first half of a hash of the key and the client's id
  * @param low the second half
- * @param digest of what the write asks for, which tells another write under the same id
+ * @param digest of the write's content, to detect a different write with the same id
  */
 public record RequestId(long high, long low, long digest) {
 

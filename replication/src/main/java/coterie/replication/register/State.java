@@ -5,14 +5,14 @@ import coterie.storage.version.Value;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a strong key's register holds.
+ * The replicated state of a strong key's register.
  *
- * @param version of the write that left it, or null where there was none
+ * @param version of the last write, or null if there was none
  * @param content null where the key was deleted, or never written
- * @param fence the highest token that has touched the key, or null where none has; one lock guards
- *     it, for ever
- * @param memory the last writes
- * @param receipts the answers to the last writes that had a request id
+ * @param fence the highest fencing token that the key has seen, or null; the key stays bound to
+ *     that lock permanently
+ * @param memory the recent writes
+ * @param receipts the results of the recent writes that had a request id
  * @param intent of the transaction that holds the key, or null
  */
 public record State(

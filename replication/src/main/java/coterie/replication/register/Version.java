@@ -5,11 +5,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Names one write, for ever: no other write of any key has it, not even after the key was deleted
- * and forgotten.
+ * The unique id of a write to a strong key. No other write to any key reuses it, even after the key
+ * is deleted and purged.
  *
- * @param life of the node that proposed the write
- * @param number of the write in that life
+ * @param life the id of the proposing node's run
+ * @param number the write's sequence number in that run
  */
 public record Version(long life, long number) {
 

@@ -4,19 +4,19 @@ import coterie.storage.version.Content;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** What somebody wants of a strong key. */
+/** An operation that a proposer applies to a strong key's register. */
 public sealed interface Wish {
 
     /** The lock's token with which it comes, or null. */
     @Nullable Fence fence();
 
-    /** To know what it holds. */
+    /** Reads the register. */
     record Read(@Nullable Fence fence) implements Wish {}
 
     /**
-     * To change it.
+     * Writes or deletes the value.
      *
-     * @param version by which the write is known from now on
+     * @param version the id of this write
      * @param content null to delete what is there
      * @param once null where the client gave no request id
      */
@@ -46,9 +46,9 @@ public sealed interface Wish {
     record Once(RequestId id, Ballot checked) {}
 
     /**
-     * To have the replicas vote for the value anew, which repairs those that lack it.
+     * Has the acceptors vote for the current value again, which repairs those that lack it.
      *
-     * @param receipts what becomes of the receipts; it may be applied more than once
+     * @param receipts transforms the receipts; it may be applied more than once
      */
     record Rewrite(UnaryOperator<Receipts> receipts) implements Wish {
 
@@ -58,10 +58,10 @@ public sealed interface Wish {
         }
     }
 
-    /** To put a transaction's intent on it, if the condition holds. */
+    /** Places a transaction's intent, if the condition holds. */
     record Intend(Intent intent, Condition condition, @Nullable Fence fence) implements Wish {}
 
-    /** To take away the intent of this try, if it is still there, and keep its value or not. */
+    /** Removes this attempt's intent, if it is still there, and applies or discards its value. */
     record Resolve(Version attempt, boolean isCommitted) implements Wish {
         @Override
         public @Nullable Fence fence() {

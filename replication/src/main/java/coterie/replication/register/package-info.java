@@ -1,13 +1,12 @@
 /**
- * Strong keys: one linearizable value for each, by CASPaxos (Rystsov 2018) on the primaries of the
- * key.
+ * The rules of strong keys: each key is a linearizable register, replicated on its primaries by
+ * CASPaxos (Rystsov 2018).
  *
- * <p>Read {@link coterie.replication.register.State}, what a key's register holds; {@link
- * coterie.replication.register.Acceptor}, a replica's part; {@link
- * coterie.replication.register.Proposer}, which changes a register; and {@link
- * coterie.replication.register.Reading}, which reads one. None of them knows of time, messages or
- * disks: whoever drives them sees to it that what a replica has promised is durable before it is
- * told.
+ * <p>Start with {@link coterie.replication.register.State}, the content of a register, and {@link
+ * coterie.replication.register.Acceptor}, a replica's role. {@link
+ * coterie.replication.register.Proposer} changes a register, and {@link
+ * coterie.replication.register.Reading} reads one. They are independent of time, messages and
+ * disks. The caller must make a promise durable before it is sent.
  */
 @NullMarked
 package coterie.replication.register;

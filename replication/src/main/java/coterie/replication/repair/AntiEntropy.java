@@ -25,12 +25,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sees to it that every partition of this shard is compared with each of its peers: all of them
- * once a round, and what is owed as soon as the peer is in reach.
+ * Schedules anti-entropy repair of a shard's partitions. It compares each partition with each peer
+ * once per round, and runs a pending repair as soon as the peer is reachable.
  *
- * <p>Many pairs may be at their roots, which is one question each; few are let on to what costs.
- * Those that were looked at longest ago come first, so that rounds begun in quick succession do not
- * starve any.
+ * <p>Many pairs may compare their roots at once, which takes one request each. Only a few may
+ * proceed to the expensive stages. The least recently compared go first, so that rounds in quick
+ * succession starve no pair.
  */
 public final class AntiEntropy {
 
@@ -104,7 +104,7 @@ public final class AntiEntropy {
         pursueOwed();
     }
 
-    /** What is known of a pair. */
+    /** The repair state of one partition with one peer. */
     private static final class Partnership {
         private final CommonRecords common;
         private long lastAttempt;

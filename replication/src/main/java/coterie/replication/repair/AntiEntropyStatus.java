@@ -1,14 +1,14 @@
 package coterie.replication.repair;
 
 /**
- * How far the comparison of this node's partitions with all of its peers has come.
+ * The progress of this node's current or latest anti-entropy round.
  *
  * @param round the number of the last round that began, 0 before the first one
- * @param running whether it has not come to its end
- * @param exchangesDone exchanges of the round that are over, well or not
- * @param exchangesTotal exchanges of the round
+ * @param running whether the round is in progress
+ * @param exchangesDone the round's finished comparisons, successful or not
+ * @param exchangesTotal all comparisons of the round
  * @param keysRepaired keys that have been repaired since the round began
- * @param falseRepairs keys that were taken for different since then, and were not
+ * @param falseRepairs keys that seemed to differ since then, but were equal
  */
 public record AntiEntropyStatus(
         int round,

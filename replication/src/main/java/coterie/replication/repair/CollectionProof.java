@@ -4,23 +4,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Up to which commit of this shard the tombstones of a partition may be forgotten: whatever they
- * superseded is nowhere any more, and nothing that is under way can bring it back.
+ * Proves up to which commit of this shard a partition's tombstones can be purged. A tombstone can
+ * be purged when the values that it superseded exist nowhere, and nothing in flight can restore
+ * them.
  *
- * <p>Three things happen in this order, and no clock but this process's own decides any of them:
+ * <p>Three conditions must be met in order. They depend on no clock but this process's own:
  *
  * <ol>
- *   <li>An exchange with every other replica has verified the partition, at a commit not before the
- *       one that stored the tombstone. From then on no replica holds what it superseded. A request
- *       that began before may still carry it, and leave it behind as a hint; requests live for a
- *       minute at the most, so that is over when the <em>grace</em> has passed.
- *   <li>Every member, asked after that, has said that it keeps no hint from before the end of that
- *       grace. So no hint has it.
- *   <li>The grace has passed once more: a hint that was delivered just before it was asked about,
- *       or an answer to a read, is under way no longer.
+ *   <li>Anti-entropy repair has verified the partition with every other replica, at or after the
+ *       commit that stored the tombstone. From then on no replica holds a superseded value. An
+ *       earlier request may still carry one and leave it in a hint. Requests last at most a minute,
+ *       so that cannot happen after the <em>grace period</em>.
+ *   <li>Every member, queried after that, has reported that it has no hint from before the end of
+ *       the grace period. So no hint contains a superseded value.
+ *   <li>A second grace period has passed. A hint sent just before the query, or a reply to a read,
+ *       is no longer in flight.
  * </ol>
  *
- * <p>Once it holds for a commit it holds for ever, on the same ring. Design: {@code
+ * <p>A proof for a commit stays valid as long as the ring is unchanged. See {@code
  * docs/internals/repair.md}.
  */
 final class CollectionProof {
@@ -30,7 +31,7 @@ final class CollectionProof {
     private @Nullable Candidate candidate;
     private @Nullable Long hintsGoneNanos;
 
-    /** The commit that is to be proven, and when the last replica was asked for its exchange. */
+    /** The commit to prove, and when the comparison with the last replica began. */
     private record Candidate(long commit, long askedAtNanos) {}
 
     /**

@@ -7,15 +7,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which records two replicas are both to hold: those of a partition of which at least so many
- * copies are kept.
+ * Selects the records of a partition that two replicas must both hold, by a minimum replication
+ * factor.
  *
- * <p>A replica at place i of the partition's preference list holds the records of which more than i
- * copies are kept, so two of them have in common those of which more than max(i, j) are.
+ * <p>The replica at index i of the preference list holds the records with more than i copies. Two
+ * replicas therefore share the records with more than max(i, j) copies.
  *
- * @param partition whose records
+ * @param partition the partition
  * @param peer the other replica
- * @param minCopies the least number of copies
+ * @param minCopies the minimum replication factor
  */
 public record CommonRecords(PartitionId partition, NodeId peer, int minCopies) {
 

@@ -10,9 +10,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys that differ under some neighbouring leaves, a bounded lot at a time. Each lot is looked
- * at twice, with a pause between, and a key counts only if it differs both times: a write that has
- * reached one replica and is on its way to the other is no damage.
+ * Finds the keys that differ under a range of leaves, in bounded batches. Each batch is compared
+ * twice, with a pause between, and a key counts only if it differs both times. This ignores writes
+ * that have reached one replica and are in flight to the other.
  */
 final class DifferingKeys {
 

@@ -6,10 +6,10 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * The leaves in which two trees differ, and the runs in which their keys are listed.
+ * The leaves in which two Merkle trees differ, grouped into ranges for listing their keys.
  *
- * <p>A list costs two messages and a scan on each side, which is as much as many records in it. So
- * a run goes on over a few leaves that do not differ, for each one that does.
+ * <p>A listing costs two messages and a scan on each side, as much as many listed records. A range
+ * therefore spans a few equal leaves for each differing one.
  */
 final class DifferingLeaves {
 
@@ -28,7 +28,7 @@ final class DifferingLeaves {
     private final BitSet differing = new BitSet();
     private final BitSet equal = new BitSet();
 
-    /** Neighbouring leaves, of which the first and the last differ. */
+    /** A range of leaves whose first and last leaf differ. */
     record Run(int first, int last) {}
 
     void differs(int leaf) {

@@ -23,22 +23,21 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One comparison of all that this shard holds of a partition with what a peer holds of it: the
- * trees first, then the versions under the leaves that differ, then the objects of the keys that
- * differ.
+ * One anti-entropy repair of a partition between this shard and a peer. It compares the Merkle
+ * trees, then the versions under the differing leaves, and then merges the records of the differing
+ * keys.
  *
- * <p>A key is repaired only if it differs twice, with a pause between, so that writes under way are
- * not taken for damage. When all differing keys have been brought together, each side holds all
- * that either held when the exchange began: what stood under equal nodes was equal, what stood in
- * equal lists was equal, and the rest was merged on both sides, durably. That is what {@link
- * Result#commit} stands for, and it is reached under any load; to wait for a moment at which the
- * roots are equal would be to wait for ever where clients never stop to write.
+ * <p>A key is repaired only if it differs twice, with a pause between, so that writes in flight are
+ * ignored. Afterwards each side holds everything that either held at the start: data under equal
+ * tree nodes or with equal versions was equal, and the rest was merged durably on both sides.
+ * {@link Result#commit} records this guarantee, which is reached under any load. Waiting for equal
+ * roots would never end under continuous writes.
  *
  * <p>A shard that started empty and differs in most leaves first copies the peer's records in
- * pages: that takes one scan, where the lists take two and then a question for each key.
+ * pages. That takes one scan, whereas listing takes two scans and then a request per key.
  *
- * <p>Where a leaf still differs afterwards, though its keys did not or have been repaired, one of
- * the trees is not that of its records: both sides compute the leaf anew.
+ * <p>If a leaf still differs although its keys were equal or have been repaired, one tree does not
+ * match its records. Both sides then recompute the leaf.
  */
 public final class Exchange {
 
@@ -100,7 +99,9 @@ public final class Exchange {
         this.listener = listener;
     }
 
-    /** Has exchanges take turns at what lies beyond the roots, since that is what costs. */
+    /**
+     * Limits how many repairs proceed beyond the roots at once, because those stages are expensive.
+     */
     @FunctionalInterface
     public interface Admission {
 
@@ -115,7 +116,7 @@ public final class Exchange {
         boolean letsOn(Runnable later);
     }
 
-    /** Why it ended. */
+    /** Why a repair ended. */
     public enum Ending {
         /** Both hold all that either held at the beginning. */
         VERIFIED,
@@ -148,13 +149,14 @@ public final class Exchange {
     }
 
     /**
-     * What came of it.
+     * The result of a repair.
      *
-     * @param ending why it ended; the next two count only where it is verified
+     * @param ending why it ended; the next two components are valid only if the partition was
+     *     verified
      * @param commit both hold whatever this shard had stored by the commit of this number
      * @param askedAtNanos both hold whatever the peer had stored by then, on this node's clock
-     * @param repaired keys that differed and were brought together
-     * @param falseRepairs keys taken for different that were equal by then
+     * @param repaired keys that differed and were merged
+     * @param falseRepairs keys that seemed to differ, but were equal by then
      */
     public record Result(
             Ending ending, long commit, long askedAtNanos, int repaired, int falseRepairs) {}

@@ -22,9 +22,9 @@ import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The asked side of an exchange. What makes no sense is refused and counted: a partition that this
- * node or the asker is no replica of, by any ring in force, a tree that the two do not have in
- * common, nodes and leaves that no tree of this cluster has, another epoch.
+ * Serves a peer's anti-entropy requests. It rejects and counts invalid ones: those from another
+ * epoch, for a partition of which either node is not a replica in any active ring, for a tree that
+ * the two do not share, or for tree nodes and leaves that do not exist in this cluster.
  */
 public final class ExchangePartner {
 

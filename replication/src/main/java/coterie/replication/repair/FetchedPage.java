@@ -12,7 +12,10 @@ import java.util.Deque;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Fetches one page of a partition's records from another replica, and merges them in here. */
+/**
+ * Fetches one page of a partition's records from another replica, and merges them into local
+ * storage.
+ */
 public final class FetchedPage extends Delivery<FetchedPage> {
 
     /** For an answer, which the budget of the other side may hold back, and for what it brings. */

@@ -16,9 +16,10 @@ import coterie.storage.version.Siblings;
 import java.util.function.Consumer;
 
 /**
- * Brings one key together on two replicas: what the peer holds is merged here, and the merge there.
+ * Repairs one key between two replicas. It merges the peer's record locally, and sends the result
+ * to the peer.
  *
- * <p>It ends well once both hold durably all that either held when it was asked.
+ * <p>It succeeds once both durably hold everything that either held when it was read.
  */
 final class KeyRepair extends ReplicationOperation<KeyRepair.Ending> {
 

@@ -9,7 +9,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Brings a lot of keys together with a peer: some at a time, within the background budget. */
+/** Repairs a batch of keys with a peer, a few at a time, within the background budget. */
 final class KeyRepairs {
 
     /** The most keys of one exchange that are brought together at a time. */

@@ -23,8 +23,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the keys in which two replicas differ under some neighbouring leaves: reads the versions of
- * both in the order of records, a page at a time, as two sorted lists are merged.
+ * Finds the keys in which two replicas differ under a range of leaves. It reads the versions of
+ * both in record order, page by page, like a merge of two sorted lists.
  */
 final class LeafComparison extends Operation<LeafComparison.Result> {
 
@@ -56,7 +56,7 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
     private @Nullable Key examined;
 
     /**
-     * What is looked at.
+     * The range of leaves and keys to compare.
      *
      * @param firstLeaf the first of the leaves
      * @param lastLeaf the last of them
@@ -88,7 +88,7 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
         this.range = new HashRange(first, last);
     }
 
-    /** What came of it. */
+    /** The result of the comparison. */
     sealed interface Result {}
 
     /**
@@ -99,7 +99,7 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
      */
     record Compared(List<Key> differing, @Nullable Key resumeAfter) implements Result {}
 
-    /** It did not come to its end. */
+    /** The comparison was aborted. */
     record Broken(Exchange.Ending ending) implements Result {}
 
     void start() {

@@ -4,7 +4,7 @@ import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import java.util.Comparator;
 
-/** A partition that this node has in common with a peer. */
+/** A partition, and a peer that also replicates it. */
 record Pair(PartitionId partition, NodeId peer) implements Comparable<Pair> {
 
     private static final Comparator<Pair> ORDER =

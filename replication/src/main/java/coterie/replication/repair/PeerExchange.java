@@ -4,14 +4,14 @@ import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 
 /**
- * The exchanges of a partition with a peer.
+ * The anti-entropy status of one partition with one peer.
  *
- * @param partition what is compared
- * @param peer with whom
- * @param verifiedAtMillis this node's wall clock when both were last seen to hold the same, or 0 if
- *     they never were since the process began
- * @param lastEnding how the last exchange ended, in the words of {@link Exchange.Ending}, or empty
- *     before the first one
+ * @param partition the partition
+ * @param peer the other replica
+ * @param verifiedAtMillis the local wall-clock time at which the pair was last verified, or 0 if
+ *     not since the process started
+ * @param lastEnding how the last repair ended, as an {@link Exchange.Ending}, or empty before the
+ *     first one
  */
 public record PeerExchange(
         PartitionId partition, NodeId peer, long verifiedAtMillis, String lastEnding) {}

@@ -5,11 +5,11 @@ import coterie.replication.shard.ShardContext;
 import coterie.storage.merkle.TreeShape;
 
 /**
- * What the parts of a comparison share.
+ * The dependencies that the stages of an anti-entropy repair share.
  *
- * @param shard whose records are compared
- * @param completeness told of records that cannot be trusted
- * @param rebuild computes trees anew that are not those of their records
+ * @param shard the shard whose records are compared
+ * @param completeness is notified of records that cannot be trusted
+ * @param rebuild recomputes trees that do not match their records
  */
 public record RepairContext(ShardContext shard, Completeness completeness, TreeRebuild rebuild) {
 

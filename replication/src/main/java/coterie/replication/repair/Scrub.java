@@ -16,12 +16,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads every record from time to time, slowly, so that damage is found while the other replicas
- * still have what was damaged, and has each record that failed its checksum, or is still in doubt
- * since it did, repaired from them.
+ * Periodically reads every record, slowly, to detect corruption while the other replicas still have
+ * the data. It has a record repaired from them if it fails its checksum, or is still unverified
+ * after an earlier failure.
  *
- * <p>While clients keep the shard busy it goes only as fast as a pass in a day needs, since it
- * takes the disk and the page cache from them where the store is larger than the memory.
+ * <p>While clients keep the shard busy, it runs only fast enough for one pass a day. If the store
+ * is larger than memory, it competes with clients for the disk and the page cache.
  */
 public final class Scrub {
 

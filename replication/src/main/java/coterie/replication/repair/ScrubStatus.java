@@ -1,11 +1,11 @@
 package coterie.replication.repair;
 
 /**
- * What the search for damaged records has done since the process began.
+ * The scrub's counters since the process started.
  *
- * @param passes how often all shards have read everything
+ * @param passes the passes that all shards have completed
  * @param records how many records were read in all
- * @param damaged how many of them failed their checksum, or were still in doubt
+ * @param damaged how many of them failed their checksum, or were still unverified
  */
 public record ScrubStatus(long passes, long records, long damaged) {
 

@@ -21,10 +21,10 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has all that hold copies of some tombstones drop them, and shorten some contexts alike: first all
- * must agree, then all drop, this node last. Whoever has taken in something else meanwhile keeps
- * it. If one does not hear that it is to drop them, they come back from there to the others, and
- * are collected another time.
+ * Purges one batch of tombstones, and prunes contexts, on all replicas in two phases. First all
+ * replicas must agree. Then all drop the batch, this node last. A replica keeps a record that has
+ * changed meanwhile. If a replica misses the second phase, its tombstones spread to the others
+ * again and are purged later.
  */
 final class TombstoneCollection extends Operation<Void>
         implements Calls.Asker<RepairReply.Collected> {
@@ -44,10 +44,10 @@ final class TombstoneCollection extends Operation<Void>
     private final Set<NodeId> silent = new TreeSet<>();
 
     /**
-     * What is to be dropped.
+     * The batch to purge.
      *
-     * @param after the key after which the first of them stands
-     * @param tombstones of which equally many copies are kept
+     * @param after the key that precedes the batch
+     * @param tombstones entries with the same replication factor
      */
     record Lot(PartitionId partition, @Nullable Key after, List<Collect> tombstones) {}
 

@@ -31,13 +31,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forgets what was deleted, once nothing can bring it back; and of contexts that have grown long
- * what is there only to keep superseded values from coming back. Each crash of a replica adds an
- * entry to the context of each key that it writes afterwards.
+ * Purges tombstones once nothing can restore the deleted values. It also prunes long contexts of
+ * the entries that only keep superseded values from returning. Each crash of a replica adds an
+ * entry to the context of every key that it writes afterwards.
  *
- * <p>Each replica proves by itself that something may go ({@link CollectionProof}). The first node
- * of a partition's preference list proposes; those that hold copies agree, each by its own proof
- * and only to the very version that it holds, and then all drop it ({@link TombstoneCollection}).
+ * <p>Each replica proves independently that a purge is safe ({@link CollectionProof}). The first
+ * node of the partition's preference list proposes the purge. Each replica agrees by its own proof,
+ * and only for the exact version that it holds. Then all purge ({@link TombstoneCollection}).
  */
 public final class TombstoneCollector {
 
@@ -225,10 +225,10 @@ public final class TombstoneCollector {
                 && age >= shard.settings().repair().tombstoneMinAgeMillis();
     }
 
-    /** What is listed, and the key before it. */
+    /** An entry of the tombstone scan, and the key before it. */
     private record Ripe(TombstoneScan.Entry entry, @Nullable Key before) {}
 
-    /** What may be forgotten of a record that is held. */
+    /** The purgeable part of a stored record. */
     private record Found(Collect collect, int copies, @Nullable Key before) {}
 
     /** Reads what is held under the keys, in their order, but for what is not to go any more. */

@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Forgets tombstones and parts of contexts here, those of which this node has proven it may. */
+/**
+ * Removes from local storage the tombstones and context entries that this node has proven safe to
+ * purge.
+ */
 final class TombstoneDrop {
 
     private final ShardContext shard;

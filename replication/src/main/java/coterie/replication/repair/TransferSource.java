@@ -25,8 +25,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The asked side of a transfer: gives the records of a partition to a new or empty replica of it,
- * and says which versions it does not hold to whoever wants to hand theirs over.
+ * Serves a peer's partition transfer requests. It sends a partition's records to a new or empty
+ * replica, and tells a node that hands over records which versions are missing here.
  */
 final class TransferSource {
 

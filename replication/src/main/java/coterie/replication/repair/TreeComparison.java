@@ -17,8 +17,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the leaves in which the trees of two replicas differ: their roots first, then level by
- * level what lies under nodes that differ. What it costs grows with the differences alone.
+ * Finds the leaves in which two replicas' Merkle trees differ. It compares the roots, and descends
+ * level by level into differing nodes. Its cost depends only on the differences.
  */
 final class TreeComparison extends Operation<TreeComparison.Result> {
 
@@ -52,7 +52,7 @@ final class TreeComparison extends Operation<TreeComparison.Result> {
         this.askedAtNanos = shard().environment().nanos();
     }
 
-    /** What came of it. */
+    /** The result of the comparison. */
     sealed interface Result {}
 
     /**
@@ -75,7 +75,7 @@ final class TreeComparison extends Operation<TreeComparison.Result> {
         UNTRUSTED
     }
 
-    /** It did not come to its end. */
+    /** The comparison was aborted. */
     record Broken(Exchange.Ending ending) implements Result {}
 
     void start() {
@@ -94,7 +94,7 @@ final class TreeComparison extends Operation<TreeComparison.Result> {
         }
     }
 
-    /** A node that is looked at on both sides. */
+    /** A tree node that is compared on both sides. */
     private final class Node {
         private final int level;
         private final int index;

@@ -11,12 +11,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Computes leaves of this shard's Merkle trees anew from the stored records: whole partitions after
- * an unclean start, single leaves where one turns out not to be that of its records.
+ * Recomputes leaves of this shard's Merkle trees from the stored records: whole partitions after an
+ * unclean start, and single leaves that do not match their records.
  *
- * <p>One partition after another, in steps of at most {@value Rehash#MAX_RECORDS} records and
- * within the background budget. The store is open all the while; the partition's trees count as
- * untrusted until they are done.
+ * <p>It rebuilds one partition at a time, in steps of at most {@value Rehash#MAX_RECORDS} records
+ * and within the background budget. The store stays available, but the partition's trees are
+ * untrusted until they are rebuilt.
  */
 public final class TreeRebuild {
 
@@ -98,7 +98,7 @@ public final class TreeRebuild {
         new Pass(partition, firstLeaf, lastLeaf, then).step(anew);
     }
 
-    /** The way through some leaves, step by step. */
+    /** One incremental pass over a range of leaves. */
     private final class Pass {
         private final PartitionId partition;
         private final int firstLeaf;

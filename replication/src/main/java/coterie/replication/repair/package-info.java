@@ -1,13 +1,13 @@
 /**
- * How replicas that differ become equal again, and how deleted keys are forgotten.
+ * Anti-entropy repair, tombstone purging and scrubbing.
  *
- * <p>Read {@link coterie.replication.repair.AntiEntropy}, {@link
- * coterie.replication.repair.Exchange} and {@link coterie.replication.repair.ExchangePartner}: two
- * nodes compare their Merkle trees, and send each other what differs. Then {@link
- * coterie.replication.repair.TombstoneCollector} with {@link
- * coterie.replication.repair.CollectionProof}, for what is deleted, and {@link
- * coterie.replication.repair.Scrub}, which reads all records again to find damage. Nothing here
- * knows of clients' requests.
+ * <p>Start with {@link coterie.replication.repair.AntiEntropy}, {@link
+ * coterie.replication.repair.Exchange} and {@link coterie.replication.repair.ExchangePartner}, in
+ * which two nodes compare their Merkle trees and exchange the differences. {@link
+ * coterie.replication.repair.TombstoneCollector} and {@link
+ * coterie.replication.repair.CollectionProof} purge tombstones. {@link
+ * coterie.replication.repair.Scrub} rereads all records to detect corruption. The package is
+ * independent of client requests.
  */
 @NullMarked
 package coterie.replication.repair;

@@ -17,30 +17,31 @@ import java.util.SortedMap;
 import java.util.TreeSet;
 
 /**
- * Whether this shard still knows all that it was ever told. After its disk was lost, or put back
- * from a copy, it does not, until it has been compared with those who may know it; nor does a
- * record that was damaged.
+ * Tracks whether this shard still has every write that it received, and so whether its replies
+ * count for strict reads. After its disk was lost or restored from a copy, a shard is incomplete
+ * until it has been compared with the replicas that may have those writes. The same applies to a
+ * corrupt record.
  *
- * <p>A reply that has forgotten a write must not be the only one in which a read meets that write.
- * So it must have been compared with all others among the first N, or the bucket's n if that is
- * more.
+ * <p>A replica that has lost a write must not be the only intersection of a read quorum with that
+ * write's quorum. The shard must therefore be compared with all other nodes among the first N, or
+ * the bucket's n if that is larger.
  *
- * <p>A write may have asked for a larger N' than the read does. If from k peers among the first N'
- * a comparison is still owed, a write of that N' which this shard has forgotten was acknowledged by
- * it and them at the most, W' ≤ k + 1. A read of R among N is promised to meet it only where R + W'
- * > N'. So for what lies beyond the first N it is enough that R + k + 1 ≤ N' for every N' that
- * takes in one of them.
+ * <p>A write may have used a larger N' than the read's N. Suppose that comparisons with k peers
+ * among the first N' are pending. A lost write with that N' was then acknowledged by at most this
+ * shard and those peers, so W' ≤ k + 1. A read of R among N is guaranteed to see it only if R + W'
+ * > N'. For peers beyond the first N, it is therefore enough that R + k + 1 ≤ N' for every N' that
+ * includes one of them.
  *
- * <p>Among the first N no such slack is taken, though the same arithmetic would give it: it holds
- * only as long as those with whom the shard was compared have not forgotten the write themselves,
- * and a record that rots in one place just as a disk is lost in another is no rarity.
+ * <p>The same slack is not used among the first N. It holds only if the peers already compared have
+ * not lost the write themselves, and it is not rare for a record to be corrupted on one node just
+ * as another loses its disk.
  *
- * <p>Nothing proves that a node with an empty folder starts for the first time. Let S and Z have
- * acknowledged a write with W = 2, before A, the third founder, was ever started. Then Z goes away,
- * S loses its disk, and A starts. S and A see two empty folders and an absent third node, as in a
- * new cluster; if they took themselves for complete, a read of R = 2 would miss the write. What
- * others remember of S does not help, since only Z met it, nor does a majority of the members: the
- * write's quorum may be S and those outside of that majority.
+ * <p>An empty data directory does not prove that a node starts for the first time. Suppose that S
+ * and Z acknowledge a write with W = 2 before A, the third initial member, has ever started. Then Z
+ * goes down, S loses its disk, and A starts. S and A see two empty directories and an absent third
+ * node, as in a new cluster. If they considered themselves complete, a read with R = 2 would miss
+ * the write. Other nodes' records of S do not help, because only Z has met it. Nor does a majority
+ * of the members, because the write's quorum may consist of S and nodes outside that majority.
  */
 public final class Completeness {
 

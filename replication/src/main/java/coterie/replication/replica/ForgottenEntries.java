@@ -6,11 +6,11 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * What this shard has lately forgotten of the contexts of its keys. Clients still bring contexts
- * from before, and each write would bring back what was just forgotten.
+ * The context entries that this shard has recently pruned, by key. Clients still send older
+ * contexts, whose writes would otherwise restore those entries.
  *
- * <p>Kept in memory alone, for the last {@value #MAX_KEYS} keys: without it a context is longer for
- * a while, and nothing else.
+ * <p>It is kept only in memory, for the last {@value #MAX_KEYS} keys. Losing it only makes a
+ * context longer for a while.
  */
 public final class ForgottenEntries {
 

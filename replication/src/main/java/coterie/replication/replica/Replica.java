@@ -27,7 +27,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps this node's copies of one shard's keys, and answers what other nodes ask of them. */
+/** Stores this node's replicas of one shard's keys, and serves other nodes' requests for them. */
 public final class Replica {
 
     /** The most keys that one step of a listing may bring. */

@@ -18,23 +18,22 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Makes this node's own record of a key trustworthy again after it was damaged: asks every other
- * node that may hold the key, and takes in all that they know.
+ * Recovers a corrupt local record by merging the records of every other node that may hold the key.
  *
- * <p>All of them must answer, up to the largest N that a write may have asked for. With fewer, a
- * write that only this replica and one other had acknowledged could be missed, and a strict read
- * would then miss it, too.
+ * <p>All of them must respond, up to the largest N that a write may have used. Otherwise a write
+ * that only this replica and one other acknowledged could be missed, and a strict read would then
+ * miss it too.
  *
- * <p>Where one of the others is not sure of itself, all are asked again, until two rounds bring the
- * same answers. To wait until it is sure would be to wait for ever where it waits for this one; and
- * to take its word at once would be wrong, since what it forgot may have come back to it from a
- * replica that was damaged in its turn before it was asked here. Between two equal rounds there was
- * a moment at which all that they said was the case (the double collect of Afek et al., "Atomic
- * Snapshots of Shared Memory", JACM 1993), and then nobody knew more.
+ * <p>If another replica is itself unverified, all are queried again until two rounds return the
+ * same replies. Waiting for that replica would deadlock if it waits for this one. Trusting its
+ * first reply would be wrong: it may since have recovered a lost write from a replica that was then
+ * corrupted before it was queried. Between two equal rounds there was a moment at which all replies
+ * were current, and no node knew more (the double collect of Afek et al., "Atomic Snapshots of
+ * Shared Memory", JACM 1993).
  *
- * <p>The replica does this itself, and before it asks it makes a record anew in the damaged one's
- * place. So no message can declare a record sound that has been damaged again since: a late or
- * doubled one would.
+ * <p>The replica runs this itself, and replaces the corrupt record with a new one before it sends
+ * requests. So no late or duplicate message can mark a record as verified that has been corrupted
+ * again since.
  */
 final class Verification extends Operation<Boolean> {
 
@@ -56,7 +55,7 @@ final class Verification extends Operation<Boolean> {
     private Map<NodeId, Answer> round = new TreeMap<>();
     private Map<NodeId, Answer> lastRound = Map.of();
 
-    /** What another node said. */
+    /** Another node's reply. */
     private record Answer(Siblings siblings, boolean verified) {}
 
     /**

@@ -1,10 +1,10 @@
 /**
- * The copies that this node keeps of a shard's keys.
+ * This node's replicas of a shard's keys.
  *
- * <p>Read {@link coterie.replication.replica.Replica}, which answers other nodes, then {@link
- * coterie.replication.replica.Completeness}: after a disk was lost or damaged, a copy counts in a
- * strict read only when it has been compared with the others. Nothing here knows of clients or of
- * how a quorum is met.
+ * <p>{@link coterie.replication.replica.Replica} serves other nodes. {@link
+ * coterie.replication.replica.Completeness} ensures that, after disk loss or corruption, a replica
+ * counts for strict reads only once it has been compared with the others. The package is
+ * independent of clients and of quorum counting.
  */
 @NullMarked
 package coterie.replication.replica;

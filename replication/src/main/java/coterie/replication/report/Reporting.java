@@ -12,7 +12,7 @@ import coterie.ring.NodeId;
 import coterie.storage.Mailbox;
 import java.util.function.Consumer;
 
-/** Asks members for their reports, and answers for this node. */
+/** Requests status reports from members, and serves this node's own. */
 public final class Reporting implements Reports {
 
     private final ShardContext shard;

@@ -1,6 +1,6 @@
 /**
- * Carries members' reports about themselves to the node that asks: {@link
- * coterie.replication.report.Reporting}. It does not know what they say.
+ * Transports members' status reports to the node that requests them ({@link
+ * coterie.replication.report.Reporting}). Their content is opaque here.
  */
 @NullMarked
 package coterie.replication.report;

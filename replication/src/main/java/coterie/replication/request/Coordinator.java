@@ -36,11 +36,10 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out clients' requests for the keys of one shard (DeCandia et al., "Dynamo", SOSP 2007,
- * §4.5).
+ * Executes client requests for the keys of one shard (DeCandia et al., "Dynamo", SOSP 2007, §4.5).
  *
- * <p>Any node coordinates a read. A write is coordinated by a replica of its key, since only a
- * replica can mint a dot: a node that is none forwards it, one hop.
+ * <p>Any node coordinates a read. A replica of the key coordinates a write, because only a replica
+ * can create a dot. Other nodes forward the write in one hop.
  */
 public final class Coordinator {
 

@@ -20,16 +20,15 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * A client's write on its way to a replica that can coordinate it: one hop.
+ * Forwards a client's write, in one hop, to a replica that can coordinate it.
  *
- * <p>The next replica is tried only while the last one surely did nothing, because a second
- * coordinator would make a second sibling of the same write. Once it may have been applied, its
- * outcome is unknown, and the client is told so. Where no replica has taken it, this node
- * coordinates a sloppy write itself, as a fallback.
+ * <p>The next replica is tried only if the previous one certainly did nothing, because a second
+ * coordinator would create a second sibling of the same write. Once the write may have been
+ * applied, the client is told that its outcome is unknown. If no replica accepts a sloppy write,
+ * this node coordinates it as a fallback.
  *
- * <p>Nobody can tell what a node does with a write that it was handed before it fell silent. So
- * where the first replica has not just been heard, all are asked who is there, and the first to
- * answer gets the write.
+ * <p>The fate of a write sent to a node that then falls silent is unknowable. So unless the first
+ * replica was just heard from, all replicas are probed, and the first to respond gets the write.
  */
 final class ForwardOperation extends Operation<WriteOutcome>
         implements Calls.Asker<Reply.Forwarded> {

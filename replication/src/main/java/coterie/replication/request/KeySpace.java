@@ -10,9 +10,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keys that can be listed: who holds them, and how it is asked.
+ * A key space that can be listed. It defines which replicas hold the keys, and how to request a
+ * page from them.
  *
- * @param <R> what a replica answers
+ * @param <R> a replica's reply
  */
 public interface KeySpace<R extends Reply> {
 

@@ -27,15 +27,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists a bucket's keys in byte order: a merge of sorted streams, each fetched from a replica in
- * bounded pages as the merge consumes it. A replica that fails, or falls silent, is followed by the
- * partition's next one.
+ * Lists a bucket's keys in byte order by merging sorted streams. Each stream is fetched from a
+ * replica in bounded pages as the merge consumes it. A replica that fails or falls silent is
+ * replaced by the partition's next one.
  *
- * <p>A partition has one stream, or as many as the replicas that the request wants to hear: what
- * any of them holds is listed, so that a listing misses nothing that a read of as many would find.
- * Where keys have ballots, the highest among them decides whether there is one.
+ * <p>A partition has one stream, or one for each replica that the request requires. A key on any of
+ * them is listed, so a listing misses nothing that a read of as many replicas would find. If keys
+ * have ballots, the highest ballot decides whether a key exists.
  *
- * @param <R> what a replica answers
+ * @param <R> a replica's reply
  */
 public final class ListOperation<R extends Reply> extends Operation<ListOutcome> {
 
@@ -76,7 +76,7 @@ public final class ListOperation<R extends Reply> extends Operation<ListOutcome>
         this.pageLimit = Math.min(request.limit() + 1, LEAST_PAGE + share);
     }
 
-    /** The replicas of a partition: those who may still be asked, and how all fared. */
+    /** A partition's replicas that can still be queried, and the results so far. */
     private static final class Replicas {
         private final PartitionId partition;
         private final Deque<NodeId> leftToAsk;
@@ -93,7 +93,7 @@ public final class ListOperation<R extends Reply> extends Operation<ListOutcome>
         }
     }
 
-    /** The rest of one partition's keys as one replica has them, of which a page is here. */
+    /** One replica's remaining keys of a partition, with one page buffered. */
     private final class Stream implements Calls.Asker<R> {
         private final Replicas replicas;
         private final int opening = openings;

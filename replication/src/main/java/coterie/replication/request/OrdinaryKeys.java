@@ -12,10 +12,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys that have siblings: what any replica holds is listed.
+ * The key space of ordinary keys, for listings. A key is listed if any queried replica holds it.
  *
- * @param terms how many replicas the bucket's keys have, and how many of them are to be heard
- * @param mustBeComplete whether a replica counts only if it has forgotten nothing
+ * @param terms the number of replicas of the bucket's keys, and how many must respond
+ * @param mustBeComplete whether a replica counts only if it has lost no writes
  */
 record OrdinaryKeys(ShardContext shard, QuorumTerms terms, boolean mustBeComplete)
         implements KeySpace<Reply.Keys> {

@@ -1,6 +1,6 @@
 package coterie.replication.request;
 
-/** How a quorum stands. Once it is no longer pending it stays as it is. */
+/** The state of a quorum. It is final once it is no longer pending. */
 enum Progress {
     PENDING,
     MET,

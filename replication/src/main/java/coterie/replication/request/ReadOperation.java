@@ -27,15 +27,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's read: asks R primaries, a further one when they are slow or fail, and answers with the
- * merge of what they hold. In a sloppy quorum a fallback is asked in the place of a primary that
- * cannot be reached, or stays silent for long.
+ * Coordinates a client's read. It queries R primaries, and another if one is slow or fails, and
+ * returns the merge of their records. In a sloppy quorum, a fallback replaces a primary that is
+ * unreachable or silent for too long.
  *
- * <p>Where the quorum is a majority of primaries and the replies differ, the merge is written back
- * until R primaries hold it before the client hears of it, so that no later read of a majority can
- * miss it (Attiya, Bar-Noy and Dolev, "Sharing Memory Robustly in Message-Passing Systems", JACM
- * 1995). A strict read of any R writes back too if a joining node has answered it. Otherwise
- * whoever was behind is repaired after the answer.
+ * <p>If the quorum is a majority of primaries and the replies differ, the merge is written back to
+ * R primaries before the response. No later majority read can then miss it (Attiya, Bar-Noy and
+ * Dolev, "Sharing Memory Robustly in Message-Passing Systems", JACM 1995). A strict read with any R
+ * also writes back if a joining node has replied. Otherwise stale replicas are repaired after the
+ * response.
  */
 final class ReadOperation extends Operation<ReadOutcome> implements Calls.Asker<Reply.HeldReply> {
 
@@ -49,7 +49,7 @@ final class ReadOperation extends Operation<ReadOutcome> implements Calls.Asker<
     private int wanted;
     private Stage stage = Stage.GATHERING;
 
-    /** How far the read is. */
+    /** The stage of the read. */
     private enum Stage {
         GATHERING,
         WRITING_BACK,

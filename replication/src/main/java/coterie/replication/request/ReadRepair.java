@@ -10,7 +10,7 @@ import coterie.ring.Target;
 import coterie.storage.SharedRecord;
 import java.util.List;
 
-/** Brings what a read found to the replicas that were behind, after the client has its answer. */
+/** Sends the result of a read to the stale replicas, after the client has its response. */
 final class ReadRepair extends ReplicationOperation<Long> {
 
     static final long TIMEOUT_NANOS = 5_000_000_000L;

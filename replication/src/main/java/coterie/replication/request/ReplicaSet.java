@@ -8,11 +8,11 @@ import coterie.ring.PreferenceList;
 import java.util.List;
 
 /**
- * The replicas of a key by one ring, and how many of them must answer.
+ * The replicas of a key in one ring, and how many of them must respond.
  *
  * @param quorum of the primaries
  * @param primaries as many as the quorum's N
- * @param fallbacks who may stand in for them, in order; nobody where the quorum is strict
+ * @param fallbacks the nodes that may replace primaries, in order; empty for a strict quorum
  */
 record ReplicaSet(Quorum quorum, List<NodeId> primaries, List<NodeId> fallbacks) {
 

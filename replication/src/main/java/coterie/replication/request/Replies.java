@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** What the replicas said that have answered one read, each by itself and all together. */
+/** The replicas' replies to one read, and their merge. */
 final class Replies {
     /** Smaller values are sent as cheaply as they are digested twice. */
     static final int DIGESTED_BYTES = 8 << 10;

@@ -17,15 +17,15 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One round of a request: the replicas of its key by the rings in force, and how each node stands
- * that was asked. Immutable. The arithmetic of every quorum stands here, and here alone.
+ * The immutable quorum state of one round of a request: the key's replicas in the active rings, and
+ * the status of each node that was contacted. All quorum arithmetic is in this class.
  *
- * <p>There are N places, one for each primary. A place is filled by the primary's answer or, in a
- * sloppy quorum, by that of a fallback which stands in for it. Each node fills one place at most.
+ * <p>There are N places, one per primary. A place is filled by the primary's response or, in a
+ * sloppy quorum, by that of a fallback that replaces it. Each node fills at most one place.
  *
- * <p>While the cluster passes from one ring to another, a write needs its quorum in each: a primary
- * by both counts in both (as in the joint quorums of Lamport, Malkhi and Zhou, "Vertical Paxos",
- * PODC 2009, §3).
+ * <p>During a ring change, a write needs a quorum in each ring. A node that is a primary in both
+ * counts in both (as in the joint quorums of Lamport, Malkhi and Zhou, "Vertical Paxos", PODC 2009,
+ * §3).
  */
 final class Round {
 
@@ -132,9 +132,9 @@ final class Round {
     }
 
     /**
-     * How many places of a set stand how.
+     * The number of a replica set's places in each state.
      *
-     * @param unsure answered with what may be incomplete, in a sloppy quorum
+     * @param unsure places with a possibly incomplete reply, in a sloppy quorum
      */
     private record Places(int filled, int pending, int silent, int unsure) {
 

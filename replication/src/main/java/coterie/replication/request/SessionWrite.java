@@ -18,9 +18,10 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * A session's write that replaces what a majority holds, not what its coordinating replica happens
- * to hold. A replica that missed the session's last write would delete nothing, leave a tombstone
- * beside a new value, or lose to an older write by its slow clock.
+ * A session's write, which reads first so that it replaces what a majority holds rather than what
+ * its coordinator holds. A coordinator that missed the session's last write would otherwise delete
+ * nothing, leave a tombstone beside a new value, or lose to an older write because its clock is
+ * slow.
  */
 record SessionWrite(
         Coordinator coordinator,

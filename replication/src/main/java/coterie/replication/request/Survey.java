@@ -18,12 +18,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out all that anybody knows of a key, hints included. Whatever a client has seen besides was
- * deleted, and its tombstone collected: the cluster has forgotten it, and no answer can include it.
+ * Collects a key's causal context from all members, including their hints. Any other write that a
+ * client has seen was deleted and its tombstone purged, so no response can include it.
  *
- * <p>Every member must answer, and be sure of itself, since any may keep the only hint. The
- * primaries are asked when all others have answered: hints and records move towards them, and are
- * removed only once they are durable there, so nothing is missed on its way.
+ * <p>Every member must respond and be verified, because any of them may have the only hint. The
+ * primaries are queried after all others have responded. Hints and records move towards the
+ * primaries, and are removed only once they are durable there, so nothing in transit is missed.
  */
 final class Survey extends Operation<@Nullable CausalContext> {
 

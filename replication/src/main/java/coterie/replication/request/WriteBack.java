@@ -16,9 +16,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings what a strict read is about to answer to R primaries: first to those that replied and were
- * behind, and where one of them fails, to one that has not been asked. While the ring changes it
- * takes R by each ring, so that a read by either finds it.
+ * Stores the result of a strict read on R primaries before the response. It writes first to the
+ * stale replicas that replied, and to a replica that was not queried if one of them fails. During a
+ * ring change it needs R in each ring, so that a read in either finds the result.
  */
 final class WriteBack extends ReplicationOperation<Failure.@Nullable QuorumNotMet> {
 

@@ -28,14 +28,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's write at the node that coordinates it: a replica, or in a sloppy quorum a fallback
- * where no replica could be reached.
+ * Coordinates a client's write. It runs on a replica, or in a sloppy quorum on a fallback if no
+ * replica was reachable.
  *
- * <p>The node merges it and mints its dot; while its disk syncs, the merged object is on its way to
- * the other primaries, so that a write which waits for all of them costs one sync of latency and
- * not two. In a sloppy quorum a fallback takes the place of a primary that cannot be reached or
- * stays silent, and keeps the object as a hint. The client hears once W places are filled. Whatever
- * primary has then neither the object nor a stand-in gets a hint here.
+ * <p>The node merges the write and creates its dot. It sends the merged record to the other
+ * primaries while its own disk syncs, so a write that waits for all of them has the latency of one
+ * sync rather than two. In a sloppy quorum, a fallback replaces an unreachable or silent primary,
+ * and stores the record as a hint. The client gets its response once W places are filled. This node
+ * stores a hint for each primary that then has neither the record nor a fallback.
  */
 final class WriteOperation extends ReplicationOperation<WriteOutcome> implements UpdateListener {
 

@@ -9,8 +9,8 @@ import coterie.ring.Target;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who gets a write by the rings in force: each primary, or a fallback in its place where it is out
- * of reach.
+ * Selects the targets of a write in the active rings: each primary, or a fallback if the primary is
+ * unreachable.
  */
 final class WritePlan {
 

@@ -1,11 +1,13 @@
 /**
- * Clients' requests, coordinated: which nodes are asked, when enough have answered, and what the
- * client is told.
+ * The coordination of client requests: which nodes are contacted, when a quorum is met, and what
+ * the client receives.
  *
- * <p>Read {@link coterie.replication.request.Coordinator}, then {@code WriteOperation} and {@code
- * ReadOperation} from top to bottom. {@code Round} knows who was asked and who has answered, and
- * {@code ReadRepair} brings a read's result to replicas that did not have it. {@code
- * ForwardOperation} hands a write to a node that holds its key. Nothing here knows of HTTP.
+ * <p>Start with {@link coterie.replication.request.Coordinator}, then read {@link
+ * coterie.replication.request.WriteOperation} and {@link coterie.replication.request.ReadOperation}
+ * from top to bottom. {@link coterie.replication.request.Round} tracks requests and responses,
+ * {@link coterie.replication.request.ReadRepair} updates stale replicas, and {@link
+ * coterie.replication.request.ForwardOperation} forwards a write to a replica of its key. The
+ * package is independent of HTTP.
  */
 @NullMarked
 package coterie.replication.request;

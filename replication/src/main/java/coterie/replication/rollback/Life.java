@@ -1,7 +1,7 @@
 package coterie.replication.rollback;
 
 /**
- * One run of a node's process, and how far it has progressed.
+ * One run of a node's process (a <em>life</em>), and how far it has progressed.
  *
  * @param name random, so that no two lives share one
  * @param marks a counter within the life, which also covers changes of the cluster metadata

@@ -12,8 +12,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What a data directory records of lives: its own, and the last ones of each other member. Each
- * life has its own progress, because a later life's writes do not replace those of an earlier one.
+ * The process runs ({@link Life}) that a data directory records: its own, and the latest ones of
+ * each other member. Each life has its own progress, because a later life's writes do not replace
+ * those of an earlier one.
  *
  * @param own the directory's own lives, {@link #MOST_OWN} at most
  * @param others the other members' lives, {@link #MOST_OTHERS} each, the latest at the end

@@ -3,12 +3,12 @@ package coterie.replication.rollback;
 import coterie.replication.shard.StateStore;
 
 /**
- * What a starting node has to find out whether its data directory was rolled back.
+ * The inputs from which a starting node detects whether its data directory was rolled back.
  *
- * @param life a random name for the life that begins
- * @param found what the directory records of lives
+ * @param life a random id for the run that begins
+ * @param found the runs that the directory records
  * @param identity of the directory's files, which changes when they are copied; never 0
- * @param store where the lives are kept
+ * @param store persists the runs
  */
 public record Memory(long life, Lives found, long identity, StateStore store) {
 

@@ -18,14 +18,14 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 
 /**
- * Detects that this node's data directory was restored from a copy, and remembers the progress of
- * the other members so that they can do the same.
+ * Detects that this node's data directory was restored from a copy, and stores the progress of the
+ * other members so that they can do the same.
  *
- * <p>A restored directory would reuse dots and break its promises. So each life of a node has a
- * random name, and the node reports that name and its storage position to other members before it
- * acknowledges a write. A starting node asks all members. If one remembers more than the directory
- * contains, the node counts as having lost its disk. (Matetic et al., "ROTE", USENIX Security 2017,
- * protect enclaves in the same way.)
+ * <p>A restored directory would reuse dots and break its Paxos promises. So each run of a node
+ * ({@link Life}) has a random name, and the node reports that name and its storage position to
+ * other members before it acknowledges a write. A starting node queries all members. If one
+ * remembers more than the directory contains, the node counts as having lost its disk. (Matetic et
+ * al., "ROTE", USENIX Security 2017, protect enclaves in the same way.)
  *
  * <p>Any one member may be the only witness. A directory whose files were copied therefore waits
  * for all of them. Any other directory waits only for a few seconds, so that a node can restart

@@ -1,10 +1,11 @@
 /**
- * How a node finds out that its data folder is older than it believes: put back from a backup, or
- * rolled back with its volume or its virtual machine.
+ * Detects that a node's data directory was restored from a backup, or rolled back with its volume
+ * or virtual machine.
  *
- * <p>The folder cannot tell, so the other members remember the node's last life for it. Read {@link
- * coterie.replication.rollback.RollbackGuard}, then {@link coterie.replication.rollback.Lives}.
- * Single-threaded, on the mailbox of a node's first shard.
+ * <p>The directory itself cannot show this, so the other members store the node's latest run. Start
+ * with {@link coterie.replication.rollback.RollbackGuard}, then {@link
+ * coterie.replication.rollback.Lives}. The package is single-threaded, and runs on the mailbox of a
+ * node's first shard.
  */
 @NullMarked
 package coterie.replication.rollback;

@@ -6,20 +6,20 @@ import coterie.storage.Scan;
 import java.util.Arrays;
 
 /**
- * How many bytes a second one shard may spend on what nobody waits for: hints, comparisons with
- * other replicas, the rebuilding of trees, the search for damaged records.
+ * An adaptive rate limit, in bytes per second, on one shard's background work: hint delivery,
+ * anti-entropy repair, tree rebuilds and scrubbing.
  *
- * <p>A token bucket whose rate follows what clients feel: each second the 99th percentile of their
- * requests is held against what it is in calm times. Where it has risen the rate is halved, else it
- * grows by a step (additive increase, multiplicative decrease, as in Chiu and Jain, 1989). It never
- * falls below a floor, so that whatever is owed is done some day.
+ * <p>It is a token bucket whose rate follows client latency. Each second, the 99th percentile is
+ * compared with its baseline. If it has risen, the rate is halved, and otherwise it grows by a step
+ * (additive increase, multiplicative decrease, as in Chiu and Jain, 1989). The rate has a floor, so
+ * that pending work eventually completes.
  *
- * <p>Where clients keep the processor busy their tail tells little: what they feel of the
- * background is fewer requests, not slower ones. So at {@link #BUSY_REQUESTS_PER_SECOND} and more
- * there is the floor and nothing above it.
+ * <p>When clients saturate the CPU, tail latency says little, because background work then reduces
+ * their throughput instead. At {@link #BUSY_REQUESTS_PER_SECOND} and above, the rate therefore
+ * stays at the floor.
  *
- * <p>Whoever spends may go into debt, once, and is told how long to wait before it goes on; so no
- * piece of work is too large for the bucket.
+ * <p>A caller may overdraw the bucket once, and is told how long to wait before it continues. So no
+ * unit of work is too large for the bucket.
  */
 public final class BackgroundBudget {
 

@@ -12,10 +12,10 @@ import java.util.Map;
 import java.util.function.LongFunction;
 
 /**
- * The questions that one shard has put to other nodes and that are not answered yet.
+ * The table of one shard's requests to other nodes that await a reply.
  *
- * <p>Each belongs to an operation that has a deadline and forgets its questions when it ends, so
- * the table is bounded by the operations in flight.
+ * <p>Each request belongs to an operation that has a deadline and removes its requests when it
+ * ends. The operations in flight therefore bound the table.
  */
 public final class Calls {
 
@@ -39,9 +39,9 @@ public final class Calls {
     }
 
     /**
-     * Who waits for the answer. Called at most once, never from inside {@link #ask}.
+     * Receives the reply to a request. Called at most once, and never from inside {@link #ask}.
      *
-     * @param <R> the reply, where the request is served
+     * @param <R> the reply if the request is served
      */
     public interface Asker<R extends Reply> {
 

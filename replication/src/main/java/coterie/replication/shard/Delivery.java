@@ -12,11 +12,11 @@ import coterie.storage.UpdateOutcome;
 import java.util.function.Consumer;
 
 /**
- * Brings records to nodes that are to hold them, this one among them: hints, what is handed over,
- * and what was fetched from another replica.
+ * The base class of operations that deliver records to replicas, including the local one: hints,
+ * handed-over records and fetched records.
  *
- * <p>Many are under way at a time. Whoever takes one says how long to wait before the next, so that
- * the receiver sets the pace.
+ * <p>Many records are in flight at once. Each acknowledgement says how long to pause before the
+ * next, so the receiver sets the pace.
  */
 public abstract class Delivery<T> extends Operation<T> {
 

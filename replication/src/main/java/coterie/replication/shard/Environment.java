@@ -5,11 +5,10 @@ import coterie.ring.NodeId;
 import java.util.random.RandomGenerator;
 
 /**
- * All that a shard's roles know of the world: time, timers, randomness and a way to send. In
- * production Vert.x and the operating system stand behind it, in the simulator a virtual clock and
- * a seeded network.
+ * The clock, timers, randomness and network that a shard's roles use. Vert.x and the operating
+ * system implement it in production. The simulator uses a virtual clock and a seeded network.
  *
- * <p>One for each shard, used on the shard's mailbox only; timers fire there.
+ * <p>Each shard has its own. It is used only on the shard's mailbox, where its timers also fire.
  */
 public interface Environment {
 
@@ -49,7 +48,7 @@ public interface Environment {
         return after(delayNanos < periodNanos / 10 ? delayNanos + periodNanos : delayNanos, task);
     }
 
-    /** A task that waits for its time. */
+    /** A scheduled task. */
     interface Timer {
 
         /** Makes sure that the task does not run any more. Does nothing if it has run. */

@@ -1,8 +1,8 @@
 package coterie.replication.shard;
 
 /**
- * Something worth counting that a node did: shown as metrics, and in tests as coverage marks, so
- * that every rare branch is known to have run.
+ * A countable event on a node. Events are exported as metrics, and tests use them as coverage marks
+ * to show that every rare branch has run.
  */
 public enum Event {
     READ_HEDGED,

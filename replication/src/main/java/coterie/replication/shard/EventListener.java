@@ -1,6 +1,6 @@
 package coterie.replication.shard;
 
-/** Hears of what a shard does. Called on the shard's mailbox, often, so it must be quick. */
+/** Receives a shard's events. It is called often, on the shard's mailbox, so it must be fast. */
 @FunctionalInterface
 public interface EventListener {
 

@@ -5,8 +5,9 @@ import coterie.ring.NodeId;
 import java.util.function.Consumer;
 
 /**
- * The writes that other nodes forwarded to this shard within the last minute, so that a duplicate
- * finds its first answer and is not written twice. Past its bound the oldest are forgotten early.
+ * Deduplicates the writes that other nodes forwarded to this shard in the last minute. A duplicate
+ * gets the original's reply, and is not written again. When the table is full, the oldest entries
+ * are evicted early.
  */
 public final class ForwardedRequests {
 

@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How many bytes of records the operations of a node hold. A request of a few bytes may wait for a
- * replica with megabytes in hand, so a bound on their number does not spare the heap. Each shard
- * counts its own, and any thread may ask for the sum.
+ * Counts the bytes of records that a node's operations hold in memory. A tiny request may hold
+ * megabytes while it waits for a replica, so limiting the number of requests does not protect the
+ * heap. Each shard counts its own bytes, and any thread may read the sum.
  */
 public final class HeldRecords {
 

@@ -1,11 +1,12 @@
 package coterie.replication.shard;
 
 /**
- * What a node keeps for members that cannot be reached. Their bound in bytes is the storage's.
+ * The configuration of hinted handoff. The size limit for hints is a storage setting.
  *
- * @param enabled whether it keeps anything: without hints nobody stands in for anybody
- * @param maxAgeMillis after which a hint is given up if it never counted, and one that did is
- *     offered to other primaries; by this node's wall clock, from the hint's first write
+ * @param enabled whether the node stores hints; without them there are no fallbacks
+ * @param maxAgeMillis the age at which a hint is dropped if it never counted towards W, and
+ *     otherwise is offered to other primaries; measured by this node's wall clock from the hint's
+ *     first write
  */
 public record HintSettings(boolean enabled, long maxAgeMillis) {
 

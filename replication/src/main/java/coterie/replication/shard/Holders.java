@@ -11,8 +11,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Who holds copies of a partition's records by the rings in force, and who is to hold them: by one
- * ring where all is settled, by two while the cluster passes from one to the other.
+ * Looks up the current and future replicas of a partition in the active rings. One ring is active
+ * when the cluster is settled, and two during a ring change.
  */
 public final class Holders {
 

@@ -4,8 +4,8 @@ import coterie.replication.api.Failure;
 import java.util.function.Consumer;
 
 /**
- * How many requests of clients one shard has taken and not answered yet. More are shed, and so is
- * any while the node holds too many records.
+ * Limits the client requests in flight on one shard. It sheds requests above the limit, and all
+ * requests while the node holds too many bytes of records.
  */
 public final class InFlight {
 

@@ -8,16 +8,16 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * How quickly each peer has answered of late, as one shard has seen it, and which of them have
- * fallen silent.
+ * Tracks each peer's recent response times as one shard sees them, and which peers have fallen
+ * silent.
  *
- * <p>The mean orders the peers; the 95th percentile tells how long to wait before a read is hedged
- * (Dean and Barroso, "The Tail at Scale", CACM 2013). The percentile is estimated in constant
- * space: up a step for a reply above it, down a nineteenth of one for a reply below (Ma,
- * Muthukrishnan and Sandler, "Frugal Streaming", 2014), with steps in proportion.
+ * <p>The mean ranks the peers. The 95th percentile sets the delay before a read is hedged (Dean and
+ * Barroso, "The Tail at Scale", CACM 2013). The percentile is estimated in constant space, with
+ * proportional steps: one step up for a slower reply, and a nineteenth of a step down for a faster
+ * one (Ma, Muthukrishnan and Sandler, "Frugal Streaming", 2014).
  *
- * <p>A connection to a node that stands still stays open for seconds. What that node owes an answer
- * to tells of it much earlier.
+ * <p>A connection to a stalled node stays open for seconds. Its overdue replies reveal the stall
+ * much earlier.
  */
 public final class Latencies {
 

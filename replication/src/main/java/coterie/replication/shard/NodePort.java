@@ -6,7 +6,7 @@ import coterie.ring.NodeId;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** What a shard asks of its node as a whole. Safe to call from any thread. */
+/** The node-wide services that a shard uses. Thread-safe. */
 public interface NodePort {
 
     NodeId self();

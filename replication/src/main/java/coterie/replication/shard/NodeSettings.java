@@ -3,18 +3,17 @@ package coterie.replication.shard;
 import coterie.storage.SiblingLimits;
 
 /**
- * What a node can be told.
+ * The configuration of a node's replication layer.
  *
- * @param siblings how much may pile up under one key
- * @param probeIntervalNanos between two probes, each of one member
- * @param requestsInFlight the most client requests of one shard that wait for an answer; more are
- *     shed
- * @param heldBytes the most bytes of records that the requests of all shards hold; more are shed
- * @param hints what is kept for members that cannot be reached
- * @param repair how replicas are kept equal
- * @param backgroundBytesPerSecond what each shard may spend on work that nobody waits for, or 0 for
- *     as much as clients do not feel
- * @param ring how the ring is agreed on
+ * @param siblings the limits on one key's siblings
+ * @param probeIntervalNanos the time between two gossip probes
+ * @param requestsInFlight the maximum number of client requests in flight per shard; more are shed
+ * @param heldBytes the maximum bytes of records that the requests of all shards hold; more are shed
+ * @param hints the settings of hinted handoff
+ * @param repair the settings of anti-entropy repair
+ * @param backgroundBytesPerSecond each shard's budget for background work, or 0 to adapt it to
+ *     client latency
+ * @param ring the settings of ring leases and voters
  */
 public record NodeSettings(
         SiblingLimits siblings,

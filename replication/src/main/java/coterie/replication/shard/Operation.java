@@ -13,13 +13,13 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One thing that a shard is about, from its first question to its last answer or its deadline,
- * whichever comes first.
+ * The base class of a shard's asynchronous operations. An operation lasts from its first request to
+ * its last reply or its deadline, whichever comes first.
  *
- * <p>It owns its questions and its timers: once it has ended, nothing of it is left, and whatever
- * still comes is ignored.
+ * <p>It owns its requests and timers. When it ends, they are released, and late replies are
+ * ignored.
  *
- * @param <T> its result
+ * @param <T> the result
  */
 public abstract class Operation<T> {
 

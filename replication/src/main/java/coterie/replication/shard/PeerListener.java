@@ -4,7 +4,7 @@ import coterie.replication.message.Message;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 
-/** What a transport tells the node. Safe to call from any thread. */
+/** Receives messages and connection events from the peer transport. Thread-safe. */
 public interface PeerListener {
 
     /** A message has come from a peer that passed the handshake. */

@@ -8,10 +8,10 @@ import coterie.storage.codec.Output;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests of other nodes and their replies, numbered in the order in which they came.
+ * A cache of other nodes' requests and their replies, numbered in order of arrival.
  *
- * <p>They stand in a ring of arrays, and the replies as bytes: a linked map takes six objects for
- * each, which the collector follows one by one in every cycle for as long as they are kept.
+ * <p>It is a ring buffer of arrays, with the replies stored as bytes. A linked map would take six
+ * objects per entry, which the garbage collector would trace in every cycle.
  */
 final class RecentReplies {
 
@@ -26,8 +26,8 @@ final class RecentReplies {
     private long next = oldest;
 
     /**
-     * The requests whose ids hash alike form a chain from the newest to the oldest. Nothing is ever
-     * unlinked, since a search ends at the first number that is forgotten.
+     * The ring buffer. Requests whose ids have the same hash form a chain from newest to oldest.
+     * Nothing is ever unlinked, because a search stops at the first evicted number.
      */
     private static final class Ring {
         private static final long GOLDEN_RATIO = 0x9E3779B97F4A7C15L;

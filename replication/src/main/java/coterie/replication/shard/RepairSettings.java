@@ -1,13 +1,12 @@
 package coterie.replication.shard;
 
 /**
- * How a node keeps its replicas equal to the others' when nobody reads.
+ * The configuration of anti-entropy repair and tombstone purging.
  *
- * @param enabled whether it compares all of its partitions with all of its peers at intervals; what
- *     is owed is compared in any case
- * @param intervalMillis from the beginning of one such round to that of the next
- * @param tombstoneMinAgeMillis how long a record of nothing but tombstones is kept at the least, by
- *     this node's wall clock, since it was stored here
+ * @param enabled whether periodic rounds run; pending repairs run regardless
+ * @param intervalMillis the time between the starts of two rounds
+ * @param tombstoneMinAgeMillis the minimum time for which a record with only tombstones is kept
+ *     after it was stored here, by this node's wall clock
  */
 public record RepairSettings(boolean enabled, long intervalMillis, long tombstoneMinAgeMillis) {
 

@@ -16,7 +16,10 @@ import coterie.storage.UpdateOutcome;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** An operation that brings siblings to replicas and hears which of them hold them durably. */
+/**
+ * The base class of operations that send a record to replicas and collect their durable
+ * acknowledgements.
+ */
 public abstract class ReplicationOperation<T> extends Operation<T>
         implements Calls.Asker<Reply.Stored> {
 

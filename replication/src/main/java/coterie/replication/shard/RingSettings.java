@@ -3,10 +3,10 @@ package coterie.replication.shard;
 import coterie.replication.agreed.AgreedLease;
 
 /**
- * What a node is told about agreeing on the ring.
+ * The configuration of ring leases and of the metadata log's voters.
  *
  * @param leaseNanos how long a silent member may serve strict requests, if this node leads
- * @param voters how many members vote where there are so many: 3, 5 or 7
+ * @param voters the number of voters, if there are enough members: 3, 5 or 7
  */
 public record RingSettings(long leaseNanos, int voters) {
 

@@ -10,7 +10,7 @@ import coterie.ring.Ring;
 import coterie.ring.Topology;
 import java.util.List;
 
-/** The rings that one shard's requests go by, with what else the cluster agreed on. */
+/** One shard's copy of the active rings and the rest of the cluster metadata. */
 public final class Rings {
 
     private AgreedState agreed;

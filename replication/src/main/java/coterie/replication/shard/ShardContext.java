@@ -14,10 +14,10 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * What every role of a shard may know: the clock and the network, the storage, the rings in force,
- * who is in reach, and how much may be spent on what nobody waits for.
+ * The services that all roles of a shard share: clock, network, storage, the active rings,
+ * reachability and the background budget.
  *
- * <p>It knows none of the roles. Used on the shard's mailbox only.
+ * <p>It depends on none of the roles. Used only on the shard's mailbox.
  */
 public final class ShardContext {
 

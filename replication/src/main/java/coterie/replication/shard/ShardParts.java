@@ -4,12 +4,12 @@ import coterie.storage.Mailbox;
 import coterie.storage.StorageEngine;
 
 /**
- * What the world supplies for one shard of a node.
+ * The external dependencies of one shard.
  *
- * @param mailbox where all of the shard runs
+ * @param mailbox runs all of the shard's code
  * @param environment its clock, timers, randomness and network; used on the mailbox only
  * @param engine its storage; it calls back on the mailbox
- * @param events who counts what it does
+ * @param events receives its events
  */
 public record ShardParts(
         Mailbox mailbox, Environment environment, StorageEngine engine, EventListener events) {}

@@ -1,8 +1,8 @@
 package coterie.replication.shard;
 
 /**
- * Where a node keeps a small state apart from its shards: its part in the agreement, for one. Used
- * on the first shard's mailbox only.
+ * Durable storage for small node-wide state outside the shards, such as the metadata log. Used only
+ * on the first shard's mailbox.
  */
 @FunctionalInterface
 public interface StateStore {

@@ -12,7 +12,9 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Writes one operation's part of a {@link Trace}; it does nothing where the request has none. */
+/**
+ * Writes one operation's steps to a {@link Trace}. It does nothing if the request is not traced.
+ */
 public interface Tracer {
 
     Tracer NONE = new Tracer() {};
@@ -42,7 +44,7 @@ public interface Tracer {
                 };
     }
 
-    /** It keeps the number of each node's open step. */
+    /** The tracer of a traced request. It keeps the index of each node's open step. */
     record Writing(ShardContext shard, Trace trace, Map<NodeId, Integer> open) implements Tracer {
 
         @Override

@@ -7,8 +7,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The operations of one shard that have not ended, in the order in which they began. They are the
- * links of the chain themselves, so that a request costs no entry.
+ * The operations in flight on one shard, in the order in which they started. It is an intrusive
+ * linked list, so a request allocates no entry.
  */
 public final class UnderWay {
 

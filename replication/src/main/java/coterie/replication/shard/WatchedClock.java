@@ -3,9 +3,10 @@ package coterie.replication.shard;
 import java.util.function.LongSupplier;
 
 /**
- * A shard's wall clock, and for how long it has not jumped ahead of the monotonic one. What it has
- * stamped is at least as old as the lesser of that time and its age by the stamp. Asking every
- * replica is not enough, since one bad time server sets all their clocks.
+ * A shard's wall clock, which also tracks how long it has run without jumping ahead of the
+ * monotonic clock. Anything that it timestamped is at least as old as the lesser of that duration
+ * and the timestamp's age. Consulting every replica is not enough, because one bad time server can
+ * set all their clocks.
  */
 public final class WatchedClock {
 

@@ -1,8 +1,8 @@
 package coterie.replication.shard;
 
 /**
- * Bounds the records that some background work has under way, by number and by bytes. They share
- * the backlog for a peer with clients' requests, and what overflows that is dropped.
+ * Limits the records that a background task has in flight, by count and by bytes. They share a
+ * peer's send backlog with client requests, and messages that overflow it are dropped.
  */
 public final class Window {
 

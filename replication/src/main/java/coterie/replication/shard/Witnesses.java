@@ -4,7 +4,10 @@ import coterie.replication.message.Position;
 import coterie.ring.NodeId;
 import java.util.List;
 
-/** The members that remember how far this node's storage has progressed. From any thread. */
+/**
+ * Supplies this node's storage position, and the members that record it for rollback detection.
+ * Thread-safe.
+ */
 public interface Witnesses {
 
     /** The connected members that accept this node's position, in the order of their names. */

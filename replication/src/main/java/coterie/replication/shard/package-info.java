@@ -1,13 +1,13 @@
 /**
- * What every role of a shard may know.
+ * The services and base classes that all roles of a shard share.
  *
- * <p>Read {@link coterie.replication.shard.Environment}, the port through which a role reaches
- * time, chance and other nodes; {@link coterie.replication.shard.ShardContext}, which a role is
- * given; and {@link coterie.replication.shard.Operation}, from which all that takes time and other
- * nodes is made. {@link coterie.replication.shard.Rings} and {@link
- * coterie.replication.shard.Holders} say who keeps a key, {@link coterie.replication.shard.Calls}
- * matches replies to requests, and {@link coterie.replication.shard.BackgroundBudget} says how fast
- * repair may go. Nothing here knows what a role does.
+ * <p>{@link coterie.replication.shard.Environment} gives a role time, randomness and the network.
+ * Each role receives a {@link coterie.replication.shard.ShardContext}. {@link
+ * coterie.replication.shard.Operation} is the base of all asynchronous work with other nodes.
+ * {@link coterie.replication.shard.Rings} and {@link coterie.replication.shard.Holders} locate a
+ * key's replicas, {@link coterie.replication.shard.Calls} matches replies to requests, and {@link
+ * coterie.replication.shard.BackgroundBudget} limits the rate of repair. The package depends on no
+ * role.
  */
 @NullMarked
 package coterie.replication.shard;

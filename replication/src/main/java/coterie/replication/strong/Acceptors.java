@@ -13,11 +13,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The acceptors that a partition's cells hold. It is immutable, because the storage's writer uses
- * it on a thread of its own.
+ * Applies the acceptor rules to a partition's stored cells. It is immutable, because the storage
+ * writer uses it on its own thread.
  *
- * @param epoch in which they are asked
- * @param isSettled whether the ring is not changing in it
+ * @param epoch the epoch of the requests
+ * @param isSettled whether no ring change is in progress in that epoch
  */
 record Acceptors(long epoch, boolean isSettled, long wallMillis) {
 

@@ -4,7 +4,7 @@ import coterie.replication.register.Ballot;
 import coterie.replication.register.Version;
 import java.util.random.RandomGenerator;
 
-/** The ballots and the versions that one shard gives, in one life: each once. */
+/** Generates unique ballots and versions for one shard, during one run of the process. */
 final class Ballots {
 
     private final RandomGenerator random;

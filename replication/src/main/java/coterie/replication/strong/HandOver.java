@@ -22,8 +22,9 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Hands a request to the node that proposes the key's changes. A write without a request id goes to
- * another one only where the first surely did not begin: two proposers could apply it twice.
+ * Forwards a request for a strong key to the key's proposer. A write without a request id is
+ * retried on another node only if the first certainly did not start it, because two proposers could
+ * apply it twice.
  */
 final class HandOver extends Operation<RegisterOutcome>
         implements Calls.Asker<RegisterReply.Settled> {

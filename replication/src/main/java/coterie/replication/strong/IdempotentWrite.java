@@ -19,9 +19,9 @@ import java.nio.ByteBuffer;
 import java.util.Map;
 
 /**
- * A write with a request id. Where its register has archived receipts, it looks for its own among
- * them, and is then proposed on the condition that no others were archived since it saw the
- * register.
+ * Executes a write that has a request id. If the register has archived receipts, it first looks for
+ * its own receipt there. It is then proposed on the condition that no more receipts were archived
+ * since it read the register.
  */
 final class IdempotentWrite {
 

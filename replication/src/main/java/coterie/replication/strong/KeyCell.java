@@ -15,9 +15,9 @@ import coterie.storage.codec.Output;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the cell under a strong key says.
+ * The content of the storage cell that holds a strong key's register.
  *
- * <p>The bytes: u64 the time; the register, as {@link RegisterCodec} writes it.
+ * <p>The encoding is the time as a u64, then the register as {@link RegisterCodec} writes it.
  *
  * @param storedMillis when it last changed, by this node's wall clock
  */

@@ -25,8 +25,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes one strong key: carries its proposer's questions to the replicas, and begins again where
- * a round comes to nothing, after a random pause, so that two who compete let each other finish.
+ * Drives the {@link Proposer} of one strong key. It sends the proposer's requests to the replicas,
+ * and retries a failed round after a random pause, so that competing proposers can finish.
  */
 final class KeyProposer implements Proposer.Port {
 
@@ -46,7 +46,7 @@ final class KeyProposer implements Proposer.Port {
     private int attempts;
     private int unanswered;
 
-    /** Who keeps a key's proposer for as long as it has work. */
+    /** Retains a key's proposer while it has work. */
     interface Owner {
 
         /** The key's last round had too few replicas, or a later one had enough. */
@@ -59,7 +59,7 @@ final class KeyProposer implements Proposer.Port {
         void idle(Key key, Proposer.@Nullable Chosen chosen);
     }
 
-    /** Hears once what became of a wish. */
+    /** Receives an operation's outcome, once. */
     @FunctionalInterface
     interface Listener {
 
@@ -149,7 +149,7 @@ final class KeyProposer implements Proposer.Port {
                                         : null));
     }
 
-    /** Hears what the replicas say to one question. */
+    /** Receives the replicas' responses to one request. */
     private final class Answers implements Poll.Listener {
 
         private final Question question;

@@ -15,11 +15,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the writes that wait for a key held by a transaction in their order of arrival. If each
- * waiter retried by itself, new requests would overtake old ones until those time out.
+ * FIFO queues of the writes that wait for keys held by transactions. If each waiter retried by
+ * itself, new requests would overtake old ones until those time out.
  *
- * <p>The queues are at the key's proposer, and affect only when a request is proposed. Their length
- * is bounded by the requests in flight.
+ * <p>The queues are at the key's proposer, and affect only when a request is proposed. The requests
+ * in flight bound their length.
  */
 final class KeyQueues {
 

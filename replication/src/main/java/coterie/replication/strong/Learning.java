@@ -30,11 +30,12 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Learns what was chosen in a partition, in one epoch: takes in what so many replicas of the
- * present list hold as are in every majority of it, each of which knows it all.
+ * Brings a replica up to date with the chosen registers of a partition, within one epoch. It
+ * fetches from enough complete replicas of the current replica set to intersect every majority of
+ * that set.
  *
- * <p>Where too few such replicas are left and an operator has accepted the loss, it takes in
- * whatever the others still have.
+ * <p>If too few complete replicas remain and an operator has accepted the loss, it fetches whatever
+ * the others still have.
  */
 final class Learning {
 

@@ -14,12 +14,14 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a partition's own cell says. Where it is missing the disk has been lost, or was never used.
+ * The content of the storage cell that holds a partition's disk id and acceptor state. If the cell
+ * is missing, the disk was lost or never used.
  *
- * <p>The bytes: u64 disk; the state, if there is one, as {@link RegisterCodec} writes it.
+ * <p>The encoding is the disk id as a u64, then the state, if any, as {@link RegisterCodec} writes
+ * it.
  *
- * @param disk under which id the cluster is to know what is kept here
- * @param state null where the node has taken part in nothing on this disk
+ * @param disk the id under which the cluster knows this data
+ * @param state null if the node has never acted as an acceptor on this disk
  */
 record OwnCell(long disk, @Nullable PartitionState state) {
 

@@ -24,11 +24,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks replicas of a strong key, all in one epoch. Its listener may be called before it returns.
+ * Sends requests to the acceptors of a strong key, all in one epoch. Its listener may be called
+ * before the sending method returns.
  */
 final class Poll extends Operation<Void> implements Calls.Asker<RegisterReply.Said> {
 
-    /** Who hears what they say. */
+    /** Receives the acceptors' responses. */
     interface Listener {
 
         void said(NodeId from, Answer answer);

@@ -24,7 +24,10 @@ import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** The proposers of one shard's strong keys, one for each key that has work, and their readers. */
+/**
+ * Holds the proposers of one shard's strong keys, one per key with pending work, and starts their
+ * reads.
+ */
 final class Proposers implements KeyProposer.Owner {
 
     /** How long a step may take for which no client waits. */

@@ -18,8 +18,8 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /**
- * Keeps the receipts for which their registers have no room, each in a register of its own. That
- * has no value, so it is collected as a tombstone once it is old.
+ * Stores the receipts that no longer fit in their registers, each in a register of its own. Such a
+ * register has no value, so it is purged as a tombstone once it is old enough.
  */
 final class ReceiptArchive {
 

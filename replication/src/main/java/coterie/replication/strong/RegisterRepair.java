@@ -25,8 +25,8 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
- * Repairs and collects single registers. A repair is a round that changes nothing: every replica
- * that votes in it holds the key again, whether it was behind, damaged or had only a copy.
+ * Repairs and purges individual registers. A repair is a Paxos round that changes nothing. Every
+ * replica that votes in it is then up to date, whether it was stale, corrupt or had only a copy.
  */
 final class RegisterRepair {
 

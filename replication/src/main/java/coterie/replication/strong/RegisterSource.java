@@ -22,7 +22,7 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Tells other replicas, page by page, what this one holds of a partition. */
+/** Serves other replicas' requests to fetch or compare a partition's registers, page by page. */
 record RegisterSource(ShardContext shard, StrongPartitions partitions, Upkeep upkeep) {
 
     /** Sends its registers to one who has to learn, if they are all there is to know. */

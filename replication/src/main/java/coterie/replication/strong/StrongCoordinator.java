@@ -26,11 +26,10 @@ import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 
 /**
- * Carries out clients' requests for the strong keys of one shard.
+ * Executes client requests for the strong keys of one shard.
  *
- * <p>Any node reads. The changes of a key are proposed by one of its primaries, the first that is
- * in reach, so that proposers seldom compete; a node that is another one hands the change on, one
- * hop.
+ * <p>Any node can read. A key's first reachable primary proposes its changes, so that proposers
+ * rarely compete. Other nodes forward a change in one hop.
  */
 final class StrongCoordinator {
 

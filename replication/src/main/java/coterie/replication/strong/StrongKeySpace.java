@@ -19,7 +19,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 
-/** Who keeps strong keys. */
+/** The rules for which nodes replicate strong keys, and when they may take part in quorums. */
 final class StrongKeySpace {
 
     private StrongKeySpace() {}

@@ -34,11 +34,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Strong keys as a listing goes through them: it asks a majority of each list of primaries, and
- * this node answers as one of them.
+ * The key space of strong keys, for listings. A listing queries a majority of each set of
+ * primaries. This class also serves those queries on a replica.
  *
- * <p>Deleted keys are told, too: a replica that has missed the delete still holds the value, and
- * only the higher ballot of the tombstone says that it is gone.
+ * <p>Replies include deleted keys. A replica that missed a delete still holds the value, and only
+ * the tombstone's higher ballot shows that it is gone.
  *
  * @param reader reads a key of this shard as a client would
  */

@@ -23,8 +23,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node's part in the strong keys of one shard's partitions: brings it to each epoch, on disk
- * before it takes part there, and has it learn what was chosen before it came.
+ * Maintains this node's acceptor state for each partition of a shard. It stores each new epoch
+ * durably before the node takes part in it, and has a new replica fetch the registers that were
+ * chosen earlier.
  */
 final class StrongPartitions {
 

@@ -15,8 +15,9 @@ import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers a proposal by reading alone. It asks the nearest majority, one of them for the value and
- * the others for their ballots, and the remaining replicas only where these differ or are late.
+ * Resolves a proposal by a quorum read. It queries the nearest majority, one replica for the value
+ * and the others for their ballots. It queries the remaining replicas only if those disagree or are
+ * slow.
  */
 final class StrongRead implements Poll.Listener {
 

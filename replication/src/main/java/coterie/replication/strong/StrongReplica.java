@@ -27,10 +27,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps this node's registers of one shard's keys, and answers what proposers ask of them.
+ * Stores this node's registers for one shard's keys, and serves proposers' requests for them.
  *
- * <p>It answers by its own epoch alone: whoever goes by an older ring could choose something behind
- * the back of those who go by the newer one.
+ * <p>It serves only requests of its own epoch. A proposer with an older ring could otherwise choose
+ * a value without the knowledge of those with the newer ring.
  */
 final class StrongReplica {
 

@@ -24,7 +24,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** The strong keys of one shard: builds their roles, and brings each request to the right one. */
+/**
+ * The entry point for one shard's strong keys. It creates their roles, and dispatches each request
+ * to its role.
+ */
 public final class StrongShard {
 
     private final ShardContext shard;

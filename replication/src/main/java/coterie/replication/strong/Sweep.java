@@ -31,8 +31,9 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Goes once through this node's registers of a partition, within the background's budget: repairs
- * those that are damaged here or behind elsewhere, and removes those that nobody needs.
+ * One repair pass over this node's registers of a partition, within the background budget. It
+ * repairs registers that are corrupt here or stale elsewhere, and removes those that are no longer
+ * needed.
  */
 final class Sweep {
 
@@ -50,9 +51,9 @@ final class Sweep {
     private int tasks;
 
     /**
-     * How a sweep ended.
+     * The result of a sweep.
      *
-     * @param isClean whether another one has nothing to do unless a register changes
+     * @param isClean whether further sweeps have nothing to do until a register changes
      * @param unrepaired how many keys could not be repaired
      */
     record Result(boolean isClean, int unrepaired) {}

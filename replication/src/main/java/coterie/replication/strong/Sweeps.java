@@ -16,8 +16,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says when each partition is swept, one at a time: after a start and a change of the ring, once a
- * day for damage, and in each round of anti-entropy if its registers have changed since.
+ * Schedules sweeps, one partition at a time. A partition is swept after a start or a ring change,
+ * daily to detect corruption, and in each anti-entropy round if its registers have changed.
  */
 final class Sweeps {
 

@@ -3,7 +3,7 @@ package coterie.replication.strong;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 
-/** Hears what the roles come across that has to be seen to in the background. */
+/** Receives notice of registers and partitions that need background maintenance. */
 interface Upkeep {
 
     /** Registers of the partition have changed, so the next sweep has to look at them. */

@@ -1,11 +1,14 @@
 /**
- * Serves strong keys: carries the questions of {@link coterie.replication.register} between nodes,
- * and sees to it that what a replica has promised is durable before it is told.
+ * Serves strong keys. It carries the requests of {@link coterie.replication.register} between
+ * nodes, and makes a replica's promises durable before they are sent.
  *
- * <p>{@link coterie.replication.strong.StrongShard} is the door. A request goes through {@code
- * StrongCoordinator} to {@code StrongRead} or {@code KeyProposer}, and from there to each {@code
- * StrongReplica}. {@code StrongPartitions} and {@code Learning} follow the ring; {@code Sweep}
- * repairs and collects. Nothing here knows of ordinary keys.
+ * <p>{@link coterie.replication.strong.StrongShard} is the entry point. A request passes through
+ * {@link coterie.replication.strong.StrongCoordinator} to {@link
+ * coterie.replication.strong.StrongRead} or {@link coterie.replication.strong.KeyProposer}, and
+ * from there to each {@link coterie.replication.strong.StrongReplica}. {@link
+ * coterie.replication.strong.StrongPartitions} and {@link coterie.replication.strong.Learning}
+ * follow ring changes, and {@link coterie.replication.strong.Sweep} repairs and purges. The package
+ * is independent of ordinary keys.
  */
 @NullMarked
 package coterie.replication.strong;

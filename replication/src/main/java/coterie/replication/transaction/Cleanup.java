@@ -13,8 +13,9 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
 /**
- * Removes the intents of ended tries, and then lets their records expire. The coordinator asks for
- * that at once, the record's proposer after a while, and a sweep if both have died.
+ * Removes the intents of finished transaction attempts, and then lets their records expire. The
+ * coordinator triggers it immediately, the record's proposer after a delay, and a sweep if both
+ * have died.
  */
 public final class Cleanup {
 

@@ -11,8 +11,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a request does that meets an intent: a reader looks up what it means, a writer has it
- * removed.
+ * Resolves the intents that a request encounters. A reader looks up the transaction's decision, and
+ * a writer has the intent removed.
  */
 record Intents(Task task) {
 

@@ -14,8 +14,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The strong key that holds one transaction's record, which is only ever changed by
- * compare-and-set.
+ * Reads and updates the strong key that holds one transaction's record. It changes the record only
+ * by compare-and-set.
  */
 record RecordKey(Task task, Key key) {
 
@@ -27,7 +27,7 @@ record RecordKey(Task task, Key key) {
 
     private static final Backoff POLLS = new Backoff(1_000_000, 8_000_000);
 
-    /** A record with the version under which it stands. */
+    /** A record and its version. */
     record Stored(TransactionRecord record, Version version) {
 
         /** A record that is clean has no intents, so one that turns up later is a stray copy. */

@@ -8,9 +8,9 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * All that transactions know of the world. Everything happens on one thread.
+ * The dependencies of transactions. All are used on one thread.
  *
- * @param registers carries a request to any strong key's register, and answers in a later turn
+ * @param registers sends a request to any strong key's register, and responds in a later task
  */
 public record Site(
         Environment environment,

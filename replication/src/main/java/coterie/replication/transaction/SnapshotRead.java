@@ -19,8 +19,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads several keys until two rounds find the same, since all of it was so between the two. Where
- * writers never leave it such a gap, it holds the keys by a transaction that changes nothing.
+ * Reads a consistent snapshot of several strong keys. It rereads them until two rounds agree, which
+ * proves that all values were current between those rounds. If writers leave no such gap, it holds
+ * the keys with a transaction that changes nothing.
  */
 final class SnapshotRead {
 
@@ -35,14 +36,14 @@ final class SnapshotRead {
     private long bytes;
     private @Nullable SnapshotOutcome refusal;
 
-    /** Differs after any write of a key. */
+    /** A marker that changes with every write to a key. */
     private sealed interface Revision {}
 
     private record Written(Version version) implements Revision {}
 
     /**
-     * A key that was written, deleted and collected is as blank as before, but its replicas have
-     * then forgotten a higher ballot, or are those of another epoch.
+     * The revision of a key without a version. A key that was written, deleted and purged looks
+     * unwritten, but its replicas then report a higher forgotten ballot or another epoch.
      */
     private record Blank(Ballot forgotten, Epoch epoch) implements Revision {}
 

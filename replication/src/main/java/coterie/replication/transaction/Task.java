@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests to registers that share one deadline. Once the task has ended, none of its callbacks
- * runs.
+ * A group of register requests that share one deadline. None of its callbacks runs after it has
+ * ended.
  */
 final class Task {
 

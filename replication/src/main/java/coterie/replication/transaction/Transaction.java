@@ -26,12 +26,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Coordinates one transaction: opens its record, puts an intent on each key, and decides by one
- * change of the record.
+ * Coordinates one transaction. It opens the transaction record, places an intent on each key, and
+ * decides with one change of the record.
  *
- * <p>The first try takes all keys at once and waits for nobody. If one was taken, later ones take
- * them in order and wait at each, so no two wait for each other. Whatever goes wrong, the
- * coordinator looks at the record and begins a new try, which voids all that the last one may have
+ * <p>The first attempt acquires all keys at once and never waits. If a key was held, later attempts
+ * acquire the keys in order and wait at each, which prevents deadlock. After any failure, the
+ * coordinator reads the record and starts a new attempt, which voids whatever the previous one
  * left.
  */
 final class Transaction {

@@ -21,16 +21,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What has become of a transaction's id. It is the value of a strong key, so the decision outlives
- * its coordinator.
+ * The status of a transaction id. It is the value of a strong key, so the decision outlives its
+ * coordinator.
  *
- * <p>The bytes: u64 the digest; the try as a version; u8 0 open, 1 aborted, 2 committed, 3 refused
- * with the key and the outcome behind it; varint keys. A key is its bucket as a text, varint
- * length, and its bytes.
+ * <p>The encoding is: the digest as a u64; the attempt as a version; a u8 status (0 open, 1
+ * aborted, 2 committed, 3 rejected, followed by the key and the outcome); the keys with a varint
+ * count. A key is its bucket as a string, a varint length, and its bytes.
  *
- * @param digest of the request, which tells another one under the same id
- * @param attempt the one try that may commit, or the last that might
- * @param keys those that may still have its intent; without any, the record expires
+ * @param digest of the request, to detect a different request with the same id
+ * @param attempt the only attempt that may commit, or the last that could have
+ * @param keys the keys that may still have its intent; without any, the record expires
  */
 record TransactionRecord(long digest, Version attempt, Status status, List<Key> keys) {
 
@@ -41,7 +41,7 @@ record TransactionRecord(long digest, Version attempt, Status status, List<Key> 
     private static final int COMMITTED = 2;
     private static final int REFUSED = 3;
 
-    /** How far the try is. */
+    /** The status of the attempt. */
     sealed interface Status {}
 
     /** The id has no outcome yet. */
@@ -51,7 +51,7 @@ record TransactionRecord(long digest, Version attempt, Status status, List<Key> 
         ABORTED
     }
 
-    /** The id has this outcome, for good. */
+    /** The id has this final outcome. */
     record Decided(TransactionOutcome outcome) implements Status {}
 
     static Key keyOf(String id) {

@@ -18,7 +18,10 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Where transactions and snapshots begin, and requests to single keys that have met an intent. */
+/**
+ * The entry point for transactions, snapshot reads, and single-key requests that have encountered
+ * an intent.
+ */
 public final class Transactions {
 
     /**

@@ -1,9 +1,11 @@
 /**
- * Transactions and snapshots over strong keys: two-phase commit whose decision is a strong key
- * itself.
+ * Transactions and snapshot reads over strong keys, by two-phase commit whose decision is itself a
+ * strong key.
  *
- * <p>Read {@code Transaction}, the coordinator; {@code TransactionRecord}, its decision; and {@code
- * Intents}, what others do at a key that it holds. Nothing here knows of replicas or HTTP.
+ * <p>{@link coterie.replication.transaction.Transaction} is the coordinator, and {@link
+ * coterie.replication.transaction.TransactionRecord} its decision. {@link
+ * coterie.replication.transaction.Intents} handles other requests for a key that a transaction
+ * holds. The package is independent of replicas and HTTP.
  */
 @NullMarked
 package coterie.replication.transaction;

@@ -24,12 +24,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes one new replica: copies what it lacks from one old replica, then compares it with every one
- * of them, since a write that was acknowledged may be held by any W of them.
+ * Builds one new replica of a partition. It copies the missing records from one old replica, and
+ * then compares with all old replicas, because an acknowledged write may be on any W of them.
  *
- * <p>It is done in attempts. One that fails leaves what it has reached to the next one: the page up
- * to which records were copied, whichever replica they came from, and those old replicas with which
- * it was compared. The comparisons alone decide; what was copied only makes them cheap.
+ * <p>A failed attempt passes its progress to the next: the last page copied, from whichever
+ * replica, and the old replicas already compared. Correctness depends only on the comparisons.
+ * Copying only makes them cheap.
  */
 final class Fetch {
 

@@ -20,14 +20,13 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * Goes through one partition for the records of which this node is not to hold a copy: those of
- * fewer copies than its place in the preference list. It sees to it that all who are to hold them
- * do, and drops them where that is wanted.
+ * Hands over the records of one partition that this node should not hold: those with too few copies
+ * to reach its position in the preference list. It ensures that all their replicas have them, and
+ * then drops them if requested.
  *
- * <p>A record that cannot be read stays: nobody can tell whose it was, and it counts for nothing.
- * Nor is one dropped that was made anew in such a one's place, and has not been verified: it does
- * not know of how many copies it was, and without it the node would not know that it has forgotten
- * something.
+ * <p>An unreadable record stays, because its replicas are unknown and it counts in no quorum. An
+ * unverified replacement for such a record also stays. Its replication factor is unknown, and
+ * without it the node would not know that it has lost data.
  */
 final class Handover {
 

@@ -22,9 +22,9 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Sees to it that all who hold some keys now have what this node has of them: asks each which
- * versions it lacks, brings it those, and only when all of them hold all durably, drops the records
- * here, each if it is still what was brought.
+ * Hands over one page of records to their current replicas. It asks each replica which versions it
+ * lacks, and sends those. Once all replicas have stored all records durably, it drops each local
+ * record that is unchanged.
  */
 final class HandoverPage extends Delivery<HandoverPage.Outcome> {
 
@@ -38,10 +38,10 @@ final class HandoverPage extends Delivery<HandoverPage.Outcome> {
     private int dropping;
     private boolean isChanged;
 
-    /** A record that is not this node's to hold. */
+    /** A record that this node should not hold. */
     record One(Key key, StoredRecord record) {}
 
-    /** A record that somebody lacks. */
+    /** A record, and a replica that lacks it. */
     private record Lacking(NodeId holder, One one) {}
 
     /** How it ended. */

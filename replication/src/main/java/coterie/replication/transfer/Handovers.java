@@ -9,12 +9,13 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 
 /**
- * Hands over what this shard holds and is not to hold: all of it, before its node goes; and what it
- * lost to others by a change of the ring, to drop it, once the change is over.
+ * Schedules the handover of records that this shard should not hold. It hands over everything
+ * before the node leaves. After a ring change, it hands over and drops the records that moved to
+ * other nodes.
  *
- * <p>Where nothing is known to be left it looks again now and then, at the roots of the trees
- * alone: a write of before may come late, and whatever this node kept for itself could come back
- * one day from under a tombstone that all others have forgotten.
+ * <p>When nothing is known to remain, it still checks the tree roots occasionally. An old write may
+ * arrive late, and a leftover record could later reappear after the other nodes have purged its
+ * tombstone.
  */
 final class Handovers {
 

@@ -16,13 +16,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings to this shard what it is to hold when the ring changes, and hands over what it no longer
- * holds.
+ * Moves a shard's data in a ring change. It fetches the partitions that the shard gains, and hands
+ * over those that it loses.
  *
- * <p>New replicas are made in the first step of a change, from the moment at which every member has
- * come to it: from then on no write is acknowledged but by both rings, so that what the old
- * replicas hold then is all that has to be fetched. How far it is is kept in memory alone. A node
- * that starts again begins again, and finds by comparison how little is left.
+ * <p>New replicas are built in the first step of a change, once every member has reached that step.
+ * From then on each write needs acknowledgements in both rings, so only what the old replicas hold
+ * at that time must be fetched. Progress is kept only in memory. A restarted node starts over, and
+ * comparison shows how little is left.
  */
 public final class Transfers {
 

@@ -1,9 +1,10 @@
 /**
- * How partitions move when the ring changes.
+ * Moves partitions between nodes when the ring changes.
  *
- * <p>Read {@link coterie.replication.transfer.Transfers}: a new owner fetches what it is to hold
- * ({@code Fetch}), and one that is no owner any more hands over what it still holds before it drops
- * it ({@code Handover}). Nothing here knows who decides on the ring.
+ * <p>Start with {@link coterie.replication.transfer.Transfers}. A new owner fetches its partitions
+ * ({@link coterie.replication.transfer.Fetch}), and a former owner hands over its records before it
+ * drops them ({@link coterie.replication.transfer.Handover}). The package is independent of how the
+ * ring is decided.
  */
 @NullMarked
 package coterie.replication.transfer;

@@ -10,12 +10,12 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The time that has passed since some moment, whether or not the machine slept meanwhile.
+ * A monotonic clock that keeps running while the machine is suspended.
  *
- * <p>{@link System#nanoTime} stands still in suspend on Linux and macOS. Two members that slept for
- * hours and woke together would take their leases on the ring for valid, and serve each other by a
- * ring that has long gone. Elsewhere {@code nanoTime} is taken as it is; on Windows it goes on. A
- * virtual machine that its host has paused cannot tell: all of its clocks stood still.
+ * <p>{@link System#nanoTime} stops during suspend on Linux and macOS. Two members that slept for
+ * hours and woke together would consider their ring leases valid, and serve requests with an
+ * obsolete ring. On other systems {@code nanoTime} is used directly; on Windows it keeps running. A
+ * virtual machine cannot detect that its host paused it, because all its clocks stop.
  */
 public final class ElapsedTime {
 

@@ -14,11 +14,11 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a list of founders and their addresses comes to: 16 bits for each, in the order of their
- * names. Nodes that were given different lists would begin with different states, so they do not
- * talk; one mistaken address in 65,536 passes unseen.
+ * A fingerprint of the initial members and their addresses: 16 bits per member, in name order.
+ * Nodes with different lists would bootstrap different states, so they reject each other. One wrong
+ * address in 65,536 goes undetected.
  *
- * @param marks one a founder, or none where the node does not know of founders
+ * @param marks one per initial member, or empty if the node does not know the initial members
  */
 record FoundersMarks(List<Integer> marks) {
 

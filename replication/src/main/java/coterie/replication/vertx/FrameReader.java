@@ -4,11 +4,11 @@ import coterie.storage.codec.MalformedException;
 import io.vertx.core.buffer.Buffer;
 
 /**
- * Cuts what a socket brings into frames: four bytes of length, the greatest first, and so many
+ * Splits a socket's byte stream into frames, each a four-byte big-endian length and that many
  * bytes.
  *
- * <p>It holds what has come and nothing more: a length that lies costs no memory until its bytes
- * are there, and one beyond the limit is refused at once.
+ * <p>It buffers only the bytes received, so a false length costs no memory. A length above the
+ * limit is rejected immediately.
  */
 final class FrameReader {
 
@@ -21,7 +21,7 @@ final class FrameReader {
     /** What a reader keeps between frames; more is given back once a long frame is done. */
     private static final int KEPT_BYTES = 64 << 10;
 
-    /** Where the frames go. */
+    /** Receives the frames. */
     interface Frames {
 
         /**

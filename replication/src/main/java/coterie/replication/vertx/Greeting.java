@@ -8,21 +8,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node says of itself in a handshake.
+ * A node's description of itself in a handshake.
  *
- * @param founded the id of the cluster's founding
+ * @param founded the cluster's bootstrap id
  * @param node its name
- * @param loop which of its loops speaks, from 0
- * @param loops how many it has
+ * @param loop the index of the sending event loop, from 0
+ * @param loops the number of its event loops
  * @param incarnations those of its storage shards, in the shards' order
- * @param epoch the ring that it goes by
- * @param peerAddress where peers find it
- * @param httpAddress where clients find it
- * @param frameBytes the longest frame that it takes
- * @param features a bit for each optional ability; unknown ones mean nothing
- * @param founders what its list of founders comes to
- * @param life the random name of its process's life, or 0 where it does not say
- * @param clusterId what the cluster has agreed on as its own id, or null where it does not know
+ * @param epoch its ring epoch
+ * @param peerAddress its address for peers
+ * @param httpAddress its address for clients
+ * @param frameBytes the longest frame that it accepts
+ * @param features a bit for each optional feature; unknown bits are ignored
+ * @param founders the fingerprint of its list of initial members
+ * @param life the random id of this run of its process, or 0 if omitted
+ * @param clusterId the cluster's unique id from the metadata, or null if unknown
  */
 record Greeting(
         ClusterId founded,

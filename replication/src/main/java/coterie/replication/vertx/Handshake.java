@@ -18,12 +18,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first exchange on a connection: whoever opened it says hello, and the other side says welcome
- * or refuses.
+ * The handshake on a peer connection. The initiator sends a hello, and the other side sends a
+ * welcome or a rejection.
  *
- * <p>Both sides say who they are and which version they speak, and either may refuse: no byte of
- * another cluster, of one that is no member now or of an incompatible version is ever taken for a
- * message. Safe to use from any thread.
+ * <p>Both sides state their identity and protocol version, and either may reject the other. Bytes
+ * from another cluster, a non-member or an incompatible version are therefore never decoded as
+ * messages. Thread-safe.
  */
 final class Handshake {
 
@@ -46,19 +46,21 @@ final class Handshake {
         this.epoch = epoch;
     }
 
-    /** How a handshake ended. */
+    /** The result of a handshake. */
     sealed interface Verdict {}
 
-    /** Both sides will talk in the version, the lower of theirs. */
+    /** Both sides accept the connection, and use the lower of their versions. */
     record Accepted(Greeting greeting, ProtocolVersion version) implements Verdict {}
 
-    /** The other side is no peer, but asks something; it is told in the version. */
+    /**
+     * The other side is not a peer, and has sent a single request. The response uses this version.
+     */
     record Asked(Buffer question, ProtocolVersion version) implements Verdict {}
 
-    /** This side will not talk to the other. */
+    /** This node rejects the peer. */
     record Refused(RefusalReason reason, String detail) implements Verdict {}
 
-    /** The other side will not talk to this one. */
+    /** The peer rejects this node. */
     record RefusedByPeer(RefusalReason reason, String detail) implements Verdict {}
 
     /** What this node says when it has opened a connection. */

@@ -6,12 +6,12 @@ import coterie.storage.codec.Output;
 import io.vertx.core.buffer.Buffer;
 
 /**
- * What every frame of a handshake begins with, in every version of the protocol: a mark, a kind and
- * a version.
+ * The header of every handshake frame, in all protocol versions: a magic number, a kind and a
+ * version.
  *
  * @param kind one of the constants below, or one that this version does not know
- * @param version in a hello and a question the sender's, in a welcome and an answer the one that
- *     both speak
+ * @param version the sender's version in a hello or a request, and the negotiated one in a welcome
+ *     or a response
  */
 record HandshakeFrame(int kind, ProtocolVersion version) {
 

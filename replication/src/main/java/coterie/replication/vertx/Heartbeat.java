@@ -5,14 +5,12 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One side's watch over a connection: it sends a frame that says nothing but "I am here" at each
- * interval, and gives the connection up when it has heard nothing at all for {@value #MISSED} of
- * them. Used on one loop only.
+ * Monitors one side of a connection. It sends a heartbeat frame in each interval, and closes the
+ * connection after {@value #MISSED} intervals of silence. Used on one event loop only.
  *
- * <p>TCP alone does not notice for minutes that a machine is gone or a cable was cut, and then
- * waits longer and longer before it tries again; a new connection works as soon as the network
- * does. Both sides send unasked, so that a long frame on its way in one direction holds nothing up
- * in the other.
+ * <p>TCP takes minutes to notice a dead machine or a cut cable, and then retries with growing
+ * delays. A new connection works as soon as the network does. Both sides send heartbeats
+ * unprompted, so a long frame in one direction does not delay the other.
  */
 final class Heartbeat {
 

@@ -15,11 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection that somebody else opened. From a peer it brings, after its handshake, what the peer
- * says; from a stranger it brings one question, and takes the answer back. Used on the loop that
- * accepted it.
+ * A connection that another process opened. After the handshake it carries a peer's messages. For a
+ * non-member it carries one request and its response. Used on the event loop that accepted it.
  *
- * <p>A frame that does not belong closes this connection and harms nothing else.
+ * <p>An invalid frame closes this connection and affects nothing else.
  */
 final class IncomingConnection {
 

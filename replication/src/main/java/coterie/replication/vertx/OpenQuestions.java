@@ -1,6 +1,9 @@
 package coterie.replication.vertx;
 
-/** How many questions of strangers one loop is answering. Used on that loop only. */
+/**
+ * Counts the requests from non-members that are in progress on one event loop. Used on that loop
+ * only.
+ */
 final class OpenQuestions {
 
     /**

@@ -8,15 +8,13 @@ import io.vertx.core.internal.net.NetSocketInternal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The frames that wait to be written to one connection: all that is added in one turn of the loop
- * leaves in one write.
+ * The send queue of one connection. It batches all frames added in one turn of the event loop into
+ * one write. Used on its loop only.
  *
- * <p>Used on its loop only.
- *
- * <p>A turn ends with a task that the first frame of the turn queued behind the turn's other tasks,
- * so that a batch of requests that came in one read is answered by one system call. No more than
- * {@link #WINDOW_BYTES} are with the socket at a time, and the rest waits here, because what the
- * socket holds is in memory outside the heap. A frame within that window is written there at once.
+ * <p>The first frame of a turn queues a flush task behind the turn's other tasks, so requests that
+ * arrived in one read are answered in one system call. The socket holds at most {@link
+ * #WINDOW_BYTES} at a time, because its buffers are off-heap. A frame within that window is copied
+ * there immediately, and the rest wait here.
  */
 final class Outbox {
 

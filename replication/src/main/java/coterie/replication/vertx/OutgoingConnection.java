@@ -16,16 +16,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One shard's connection to one peer: opened at the first message, or earlier, and again whenever
+ * One shard's connection to one peer. It opens at the first message or earlier, and reconnects when
  * it is lost.
  *
- * <p>It carries what this shard says, requests and replies alike; what the peer says comes over the
- * connections that the peer opened. So a message always leaves from its shard's own loop, and no
- * two loops ever share a socket.
+ * <p>It carries this shard's requests and replies. The peer's messages arrive on connections that
+ * the peer opened. A message therefore always leaves from its shard's own event loop, and loops
+ * never share a socket.
  *
- * <p>While it is being opened, messages wait; while it waits for its next attempt, they are
- * dropped, since whoever sent them has been told that the peer is unreachable. Used on its loop
- * only.
+ * <p>Messages are queued while it connects. They are dropped between attempts, because their
+ * senders have been told that the peer is unreachable. Used on its loop only.
  */
 final class OutgoingConnection {
 

@@ -10,14 +10,15 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Another member as the connections of all loops see it together: one name, and one process that
- * bears it.
+ * The connection state of another member, shared by all event loops. It binds the member's name to
+ * one process.
  *
- * <p>It is looked for at the address that is agreed on. Where it was heard from another one, or
- * another one was told to this node at its start, the two are tried in turn until it answers.
+ * <p>Connections use the address in the cluster metadata. If the member was heard from another
+ * address, or another was configured at this node's start, the two are tried alternately until it
+ * responds.
  *
- * <p>Safe to call from any thread. The listener is called under this object's lock, so that
- * "connected" and "disconnected" come in the order in which they were true.
+ * <p>Thread-safe. The listener is called under this object's lock, so that "connected" and
+ * "disconnected" arrive in their true order.
  */
 final class Peer {
 

@@ -33,9 +33,8 @@ import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the peer port for the cluster's own nodes, by mutual TLS or by a shared secret. Either is a
- * layer below the frames, so the handshake above is the same with and without it. Safe from any
- * thread.
+ * Authenticates connections on the peer port, by mutual TLS or a shared secret. Both work below the
+ * framing, so the handshake is the same with and without them. Thread-safe.
  */
 public final class PeerGuard {
 
@@ -45,7 +44,10 @@ public final class PeerGuard {
     /** The first byte of a TLS handshake; no frame's length begins with it. */
     private static final int TLS_HANDSHAKE = 22;
 
-    /** The steps by which a running cluster comes to a stronger proof, each one rolling restart. */
+    /**
+     * The stages in which a running cluster adopts stronger authentication. Each is one rolling
+     * restart.
+     */
     public enum Rollout {
         /** Accepts both, and gives the weaker one. */
         ACCEPT,

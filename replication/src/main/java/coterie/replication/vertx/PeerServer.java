@@ -14,8 +14,8 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * One loop's share of the port on which peers are heard. Vert.x deals the connections out among all
- * loops that listen on one port.
+ * One event loop's listener on the peer port. Vert.x distributes connections among all loops that
+ * listen on the same port.
  */
 final class PeerServer {
 

@@ -10,22 +10,22 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What a node's transport has to know before it starts.
+ * The configuration of a node's peer transport.
  *
- * @param clusterId that of the cluster's founding; a peer of another is refused
+ * @param clusterId the cluster's bootstrap id; peers with another id are rejected
  * @param self this node
  * @param bind where to listen for peers
- * @param advertised where peers find this node, told to them in the handshake
- * @param httpAdvertised where clients find this node, told to peers in the handshake
- * @param peers the peer addresses of the members at first, with or without this node's own; anybody
- *     else is refused
- * @param founders where the founders were to find each other when the cluster began, the same at
- *     each of them; empty where this node does not know
- * @param life the random name of this process's life, told to peers in the handshake, so that two
- *     processes of one name are told apart; 0 where nobody needs to
- * @param limits bounds of bytes and time
- * @param guard what peers have to prove
- * @param holdsUpgrade whether the cluster is to use nothing yet that the version before lacks
+ * @param advertised the address for peers, announced in the handshake
+ * @param httpAdvertised the address for clients, announced in the handshake
+ * @param peers the peer addresses of the members at start-up, optionally including this node; all
+ *     other nodes are rejected
+ * @param founders the addresses of the initial members at bootstrap, identical on each of them;
+ *     empty if unknown
+ * @param life the random id of this run of the process, announced in the handshake to distinguish
+ *     two processes with one name; 0 if not needed
+ * @param limits size limits and timeouts
+ * @param guard authenticates peers
+ * @param holdsUpgrade whether the cluster must not yet use features that the previous version lacks
  */
 public record PeerSettings(
         ClusterId clusterId,
@@ -85,18 +85,17 @@ public record PeerSettings(
     }
 
     /**
-     * Bounds of bytes and time.
+     * Size limits and timeouts.
      *
-     * @param frameBytes the longest frame taken from a peer
-     * @param backlogBytes the most bytes of frames that wait in one connection; what would go
-     *     beyond is dropped
-     * @param handshake how long a handshake may take, and before it the connection itself
-     * @param heartbeat how often each side of a connection says that it is there, unless it has
-     *     sent a message; after {@value Heartbeat#MISSED} such times of silence it is given up
+     * @param frameBytes the longest frame accepted from a peer
+     * @param backlogBytes the maximum bytes queued on one connection; further frames are dropped
+     * @param handshake the timeout for connecting, and again for the handshake
+     * @param heartbeat the interval at which an idle side sends heartbeats; a connection is closed
+     *     after {@value Heartbeat#MISSED} silent intervals
      * @param firstRetry the longest wait before the first attempt to connect again
      * @param longestRetry the longest wait before any later one
-     * @param answer how long the answer to a stranger may take, from its question until it is
-     *     written
+     * @param answer the timeout for responding to a non-member, from its request until the response
+     *     is written
      */
     public record Limits(
             int frameBytes,

@@ -6,21 +6,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the transport stands with a member.
+ * The transport's connection status for one member.
  *
  * @param id its name
- * @param address where it is looked for
- * @param connected whether a connection to it stands
- * @param tried whether an attempt to connect has ended, in whatever way; a starting node waits for
- *     this
- * @param httpAddress where it says that clients find it, null until its first handshake
+ * @param address the address at which it is contacted
+ * @param connected whether a connection to it is open
+ * @param tried whether a connection attempt has ended, successfully or not; a starting node waits
+ *     for this
+ * @param httpAddress its announced address for clients, null until its first handshake
  * @param incarnations those of its storage shards at its last handshake, empty until the first
- * @param knowsOwnIds whether it understands an agreement on the cluster's own id
- * @param knowsDisks whether it understands an agreement on the members' disks
+ * @param knowsOwnIds whether it supports a unique cluster id in the metadata
+ * @param knowsDisks whether it supports registered disks in the metadata
  * @param knowsNewestFormat whether it understands the newest format of the cluster metadata
- * @param refusal why it would not talk to this node at the last attempt, or null where it did, or
- *     did not answer
- * @param refusalDetail what it said then, for an operator
+ * @param refusal why it rejected this node's last attempt, or null if it accepted or did not
+ *     respond
+ * @param refusalDetail its explanation, for an operator
  */
 public record PeerStatus(
         NodeId id,

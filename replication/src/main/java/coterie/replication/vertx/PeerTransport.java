@@ -20,22 +20,22 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All of a node that has to do with its peers: the loops on which its shards run, the port on which
- * peers are heard, and the connections by which they are told.
+ * A node's TCP transport: the event loops that run its shards, the peer port, and the connections
+ * to its peers.
  *
- * <p>The node needs the loops' environments, and the transport needs the node to listen. So it is
- * made in two steps:
+ * <p>The node needs the loops' environments, and the transport needs the node as its listener. The
+ * transport is therefore created and started separately:
  *
  * <ol>
- *   <li>{@link #create} makes the loops; no port is bound, no connection opened, and whatever is
- *       sent is dropped;
- *   <li>the node is built over {@link #shards()}, each with its environment and its mailbox;
- *   <li>{@link #start} binds the port, opens a connection to each member, and hands the listener
- *       all that comes;
- *   <li>{@link #membersAre} at any time says who they are from then on.
+ *   <li>{@link #create} creates the loops. No port is bound, no connection is opened, and messages
+ *       are dropped.
+ *   <li>The node is built on {@link #shards()}, each with its environment and mailbox.
+ *   <li>{@link #start} binds the port, connects to each member, and passes incoming messages to the
+ *       listener.
+ *   <li>{@link #membersAre} updates the members at any time.
  * </ol>
  *
- * <p>Safe to call from any thread.
+ * <p>Thread-safe.
  */
 public final class PeerTransport {
 

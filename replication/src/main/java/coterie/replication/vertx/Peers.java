@@ -14,10 +14,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The peers of one node as they come and go, and the listeners that hear of them. Safe to call from
- * any thread.
- */
+/** The registry of a node's current peers and their listeners. Thread-safe. */
 final class Peers {
 
     private final NodeId self;
@@ -28,7 +25,7 @@ final class Peers {
     private volatile @Nullable ClusterId cluster;
     private volatile boolean requireNewestFormat;
 
-    /** Who is a peer, and who was a member once. Never changed, but replaced as a whole. */
+    /** An immutable snapshot of the current peers and the former members. */
     private record Known(SortedMap<NodeId, Peer> peers, Set<NodeId> former) {}
 
     Peers(PeerSettings settings, TransportCounters counters) {

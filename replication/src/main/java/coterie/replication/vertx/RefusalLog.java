@@ -6,11 +6,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Says once why a peer was refused, though the peer will knock again and again. Safe to call from
- * any thread.
+ * Logs the rejection of a peer once, although the peer keeps reconnecting. Thread-safe.
  *
- * <p>It remembers the last refusals only, so that a scanner of ports cannot fill memory; it may
- * then repeat itself.
+ * <p>It remembers only recent rejections, so that a port scanner cannot exhaust memory. It may
+ * therefore repeat a message.
  */
 final class RefusalLog {
 

@@ -19,12 +19,12 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Both ends of a connection prove that they know the cluster's secret, without sending it. Nothing
- * passes in either direction before that. What follows is neither signed nor encrypted.
+ * Mutual challenge-response authentication with the cluster's shared secret, which is never sent.
+ * No other data passes until it completes. Later traffic is neither signed nor encrypted.
  *
- * <p>Four steps of a mark and 32 bytes each: the caller's nonce, the listener's, the caller's HMAC
- * of both, the listener's. The caller proves itself first, so a stranger who calls receives nothing
- * to guess by.
+ * <p>There are four steps, each a marker and 32 bytes: the caller's nonce, the listener's nonce,
+ * the caller's HMAC of both, and the listener's HMAC. The caller authenticates first, so an
+ * unauthenticated caller receives nothing from which to guess the secret.
  */
 final class SecretProof extends ChannelDuplexHandler {
 

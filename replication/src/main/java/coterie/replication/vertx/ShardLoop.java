@@ -23,12 +23,12 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * The event loop on which one shard of a node runs, with its own connections to the peers, so that
- * what the shard sends leaves from where it stands.
+ * The event loop that runs one shard. It has its own connections to the peers, so the shard sends
+ * from its own thread.
  *
- * <p>Tasks go to Netty's loop itself and not through the Vert.x context: the roles need nothing of
- * it, and Netty's timers are cancelled in logarithmic time and hold nanoseconds, which matters to a
- * request with two or three of them.
+ * <p>Tasks go directly to Netty's loop, because the roles need nothing from the Vert.x context.
+ * Netty's timers also have nanosecond resolution and are cancelled in logarithmic time, which
+ * matters because a request has two or three of them.
  */
 public final class ShardLoop {
 

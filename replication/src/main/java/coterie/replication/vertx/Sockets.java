@@ -12,7 +12,7 @@ import io.vertx.core.net.SocketAddress;
 import java.net.InetSocketAddress;
 import java.util.function.Consumer;
 
-/** What Vert.x does not offer for its sockets. */
+/** Socket operations that Vert.x does not offer. */
 public final class Sockets {
 
     private Sockets() {}

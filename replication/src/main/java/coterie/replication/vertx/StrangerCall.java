@@ -16,9 +16,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One question to a member from a process that is no peer of it, as a node that wants to join: one
- * connection, one question, one answer. Nothing is tried twice: a question may have been acted upon
- * though no answer came, and whoever asks knows what that means. Used on one event loop of its own.
+ * A single request to a member from a non-member, such as a joining node, on a connection of its
+ * own. It never retries: a request may have taken effect without a response, and only the caller
+ * knows what that implies. Used on one event loop of its own.
  */
 public final class StrangerCall {
 
@@ -41,7 +41,9 @@ public final class StrangerCall {
         reader.limit(StrangerFrame.ANSWER_LIMIT_BYTES);
     }
 
-    /** Why there is no answer. The message names the address and says it all, for an operator. */
+    /**
+     * The request got no response. The message names the address and the cause, for an operator.
+     */
     public static final class Failure extends Exception {
 
         private static final long serialVersionUID = 1L;

@@ -7,8 +7,8 @@ import io.vertx.core.buffer.Buffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of the one exchange that a stranger may have with a member: a question instead of a
- * hello, and an answer instead of a welcome. What they mean is not known here.
+ * Encodes and decodes the single exchange between a non-member and a member. A request replaces the
+ * hello, and a response replaces the welcome. Their payloads are opaque here.
  */
 final class StrangerFrame {
 
@@ -46,7 +46,7 @@ final class StrangerFrame {
         return in.bytes(in.count(1));
     }
 
-    /** What came back: an answer, or else a refusal. */
+    /** A response or a rejection. */
     record Reply(@Nullable Buffer answer, Handshake.@Nullable RefusedByPeer refusal) {}
 
     /** Reads what came back. */

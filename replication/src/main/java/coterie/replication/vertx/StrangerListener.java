@@ -3,8 +3,8 @@ package coterie.replication.vertx;
 import java.util.function.Consumer;
 
 /**
- * Answers those who do not belong to the cluster, or do not know yet that they do, as a node that
- * wants to join. Whoever asks has passed the {@link PeerGuard}, and nothing else is known of it.
+ * Handles requests from nodes that are not members or do not yet know that they are, such as
+ * joining nodes. The caller has passed the {@link PeerGuard}, and nothing else is known about it.
  */
 @FunctionalInterface
 public interface StrangerListener {

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 
-/** What the connections of all loops count together. */
+/** The counters that the connections of all event loops share. */
 final class TransportCounters {
 
     final AtomicInteger outgoing = new AtomicInteger();

@@ -1,13 +1,13 @@
 package coterie.replication.vertx;
 
 /**
- * What all connections of one node have in common.
+ * The dependencies that all connections of one node share.
  *
- * @param limits bounds of bytes and time
+ * @param limits size limits and timeouts
  * @param peers the other members
- * @param handshake how this node greets and judges
- * @param counters what is counted
- * @param refusals who has been refused lately
+ * @param handshake creates and checks handshakes
+ * @param counters the shared counters
+ * @param refusals logs rejected peers
  */
 record TransportParts(
         PeerSettings.Limits limits,

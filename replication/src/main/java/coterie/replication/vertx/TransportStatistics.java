@@ -3,7 +3,7 @@ package coterie.replication.vertx;
 import java.util.Map;
 
 /**
- * What a node's transport has done since it was made, and how it stands now.
+ * A snapshot of the transport's open connections, and of its counters since it was created.
  *
  * @param outgoingConnections connections to peers that passed the handshake, now
  * @param incomingConnections connections from peers that passed the handshake, now
@@ -11,13 +11,12 @@ import java.util.Map;
  * @param framesOut messages written
  * @param bytesIn bytes received, handshakes included
  * @param bytesOut bytes of messages written
- * @param writes writes to sockets; {@code framesOut / writes} says how well messages are gathered
- * @param malformedFrames frames that were no message, or too long; each closed its connection
+ * @param writes writes to sockets; {@code framesOut / writes} shows how well messages are batched
+ * @param malformedFrames frames that were invalid or too long; each closed its connection
  * @param unknownMessages messages of a kind that only a newer version knows
  * @param droppedSends messages not sent: no connection, the backlog full, or too long for the peer
- * @param refusedHandshakes handshakes that this node refused, by reason; each reason has an entry
- * @param refusedByPeers handshakes that peers refused to this node, by reason; each reason has an
- *     entry
+ * @param refusedHandshakes handshakes that this node rejected, with an entry for every reason
+ * @param refusedByPeers this node's handshakes that peers rejected, with an entry for every reason
  */
 public record TransportStatistics(
         int outgoingConnections,

@@ -7,7 +7,10 @@ import java.security.SecureRandom;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
-/** The world of one shard: its event loop, the system's clocks, and the peers. */
+/**
+ * The production {@link Environment} of one shard, backed by its event loop, the system clocks and
+ * the peer connections.
+ */
 final class VertxEnvironment implements Environment {
 
     private final ShardLoop loop;

@@ -3,8 +3,8 @@ package coterie.replication.vertx;
 import coterie.storage.Mailbox;
 
 /**
- * A shard's event loop as its mailbox. The loop's queue is unbounded: whoever posts requests must
- * bound them first.
+ * A {@link Mailbox} backed by a shard's event loop. The loop's queue is unbounded, so callers must
+ * limit requests before they post them.
  */
 final class VertxMailbox implements Mailbox {
 

@@ -1,13 +1,13 @@
 /**
- * The peer transport: TCP connections between nodes, and the event loops on which a node's shards
- * run.
+ * The peer transport: TCP connections between nodes, and the event loops that run a node's shards.
  *
- * <p>Read {@link coterie.replication.vertx.PeerTransport}, {@link
- * coterie.replication.vertx.ShardLoop}, then {@code OutgoingConnection}, {@code IncomingConnection}
- * and {@code Handshake}; {@link coterie.replication.vertx.StrangerCall} is how one asks a cluster
- * something that one does not belong to. The bytes are described in {@code
- * replication/WIRE-FORMAT.md}. Nothing here knows what a message, a question or an answer means, or
- * who is to be a member: it carries messages between those who are, and says who can be reached.
+ * <p>Start with {@link coterie.replication.vertx.PeerTransport} and {@link
+ * coterie.replication.vertx.ShardLoop}, then {@link coterie.replication.vertx.OutgoingConnection},
+ * {@link coterie.replication.vertx.IncomingConnection} and {@link
+ * coterie.replication.vertx.Handshake}. {@link coterie.replication.vertx.StrangerCall} sends a
+ * request to a cluster from outside it. {@code replication/WIRE-FORMAT.md} describes the encoding.
+ * The package neither interprets payloads nor decides membership. It carries messages between
+ * members, and reports which are reachable.
  */
 @NullMarked
 package coterie.replication.vertx;
