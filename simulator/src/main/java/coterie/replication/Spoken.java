@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** What the nodes of a test have told each other, in its order. */
+/** The messages that the nodes of a test have sent to each other, in order. */
 final class Spoken {
 
     private final List<Sent> all = new ArrayList<>();

@@ -49,8 +49,8 @@ import java.util.function.BiPredicate;
 import java.util.stream.IntStream;
 
 /**
- * Whole nodes of one shard each, in virtual time, through a change of the ring that the test drives
- * by hand, step by step: nobody votes, nobody leads.
+ * A test cluster of whole single-shard nodes in virtual time. It has no voters and no leader; the
+ * test drives each step of a ring change itself.
  *
  * <p>A message takes 1 ms and a sync 2 ms.
  */
@@ -84,7 +84,7 @@ public final class Troupe {
         return new NodeId(name);
     }
 
-    /** One life of a node. */
+    /** One run of a node, from start to stop. */
     private final class Actor {
         private final NodeId self;
         private final SimulatedShard shard;

@@ -1,9 +1,9 @@
 package coterie.simulator;
 
 /**
- * The rate of a machine's monotonic clock.
+ * The drift of a machine's monotonic clock.
  *
- * @param gainedMillionths how much it gains of a million, or loses if below 0
+ * @param gainedMillionths the drift in parts per million; negative if the clock is slow
  */
 public record Clock(int gainedMillionths) {
 

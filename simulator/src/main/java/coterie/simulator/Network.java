@@ -21,7 +21,7 @@ public final class Network {
     private double loss;
     private double duplication;
 
-    /** Nothing gets from one node to the other. The way back is another cut. */
+    /** A one-way network partition between two nodes. The reverse direction is a separate cut. */
     private record Cut(NodeId from, NodeId to) {}
 
     /** A network that has no delay and no faults until they are set. */

@@ -12,9 +12,10 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a leader appends next. Voters change one server at a time, each step once all before it is
- * committed in this term, so that the majorities of any two neighbouring sets meet (Ongaro,
- * "Consensus: Bridging Theory and Practice", 2014, §4.1).
+ * Decides which items a leader appends next. Voters change one server at a time, and each step
+ * waits until everything before it is committed in the current term. The majorities of any two
+ * consecutive configurations therefore intersect (Ongaro, "Consensus: Bridging Theory and
+ * Practice", 2014, §4.1).
  */
 public record Agenda(Seat seat, Journal journal, Followers followers) {
     /** The most items that wait for their commit. */

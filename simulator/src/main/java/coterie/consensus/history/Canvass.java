@@ -8,8 +8,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * A candidate's question to the voters, itself among them, which it repeats until a majority has
- * agreed.
+ * Collects a candidate's votes. It sends a request to the voters, including the candidate, and
+ * repeats it until a majority has granted it.
  */
 public final class Canvass {
     private final Voters voters;

@@ -3,7 +3,7 @@ package coterie.consensus.history;
 import coterie.consensus.Snapshot;
 
 /**
- * What a follower gets in place of items that the leader has dropped.
+ * The snapshot that a follower receives in place of items that the leader has truncated.
  *
  * @param snapshot covers at least the mark's slot
  */

@@ -17,8 +17,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Those who copy a leader's history during one term. The leader is one of them, so it writes to its
- * disk while the others do, and its own copy counts only once it is durable.
+ * A leader's view of the nodes that replicate its history during one term. The leader is one of
+ * them: it writes to its disk in parallel with the others, and its own copy counts only once it is
+ * durable.
  */
 public final class Followers {
     private final Seat seat;

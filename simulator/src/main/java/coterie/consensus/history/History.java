@@ -7,11 +7,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The items that a node holds. Two histories with an item of the same stamp are equal up to it,
- * since one leader made that item, once, and a follower takes it only behind the item that the
- * leader had before it.
+ * A node's copy of the Raft or ZAB log. Two histories that contain an item with the same {@link
+ * Stamp} are identical up to that item. This holds because one leader created the item once, and a
+ * follower appends it only after the leader's preceding item.
  *
- * @param base what the items came to that a snapshot has replaced
+ * @param base the state after the items that a snapshot has replaced
  */
 public record History(Mark base, Mark committed, Mark last, List<Item> items) {
     /** An empty one. A node that is no founder learns who votes from the items that it is sent. */

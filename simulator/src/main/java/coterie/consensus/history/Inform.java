@@ -6,7 +6,8 @@ import coterie.consensus.LogMessage;
 import coterie.consensus.LogSlot;
 
 /**
- * A leader tells a member that keeps no history of a decision, as ZooKeeper tells its observers.
+ * A leader's notification of a decision to a member that keeps no history, like ZooKeeper's INFORM
+ * to its observers.
  */
 public record Inform(Generation generation, LogSlot slot, Entry entry) implements LogMessage {
     @Override

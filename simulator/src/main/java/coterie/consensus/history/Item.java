@@ -5,11 +5,11 @@ import coterie.consensus.Voters;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a leader appends to its history.
+ * One entry of a Raft or ZAB log.
  *
- * @param voters who votes from the moment that it is appended; null where they stay
- * @param entry for the log's next slot, or the change to which the voters are a step; null in a
- *     no-op
+ * @param voters the new voters, effective as soon as the item is appended; null if unchanged
+ * @param entry the entry for the metadata log's next slot, or the voter change of which this item
+ *     is a step; null for a no-op
  */
 public record Item(Stamp stamp, @Nullable Voters voters, @Nullable Entry entry) {
     /** The change of voters that needs further steps after this one, or null. */

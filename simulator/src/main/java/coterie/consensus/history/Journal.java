@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A node's history as it changes, and the way from there into the log. */
+/** Holds a node's current {@link History}, and passes its committed items to the learner. */
 public final class Journal {
     private final Seat seat;
     private History history;

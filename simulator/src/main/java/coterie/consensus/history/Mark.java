@@ -6,10 +6,10 @@ import coterie.consensus.Voters;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a history comes to up to an item.
+ * A position in a {@link History}, with the state that results from the items up to it.
  *
- * @param slot the last one that its items fill
- * @param change of voters that is under way, or null
+ * @param slot the last slot that those items fill
+ * @param change the voter change in progress, or null
  */
 public record Mark(Stamp stamp, LogSlot slot, Voters voters, Entry.@Nullable ChangeVoters change) {
     public Mark after(Item item) {

@@ -6,8 +6,8 @@ import coterie.ring.NodeId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a leader knows of one follower. Times are the leader's own: each answer echoes when its
- * question was sent.
+ * A leader's record of one follower's replication progress. All times are on the leader's clock,
+ * because each response echoes the send time of its request.
  */
 public final class Progress {
     private @Nullable Signature signature;

@@ -4,7 +4,8 @@ import coterie.consensus.Voters;
 import coterie.ring.NodeId;
 
 /**
- * Under which disk a node answers. To Raft and ZAB a node that has lost its disk is another server.
+ * The disk incarnation that a node reports in its responses. Raft and ZAB treat a node that has
+ * lost its disk as a different server.
  */
 public record Signature(long incarnation, boolean isEnrolled) {
     /** Where no incarnation is admitted yet, the one counts that the founders have let in. */

@@ -1,8 +1,8 @@
 package coterie.consensus.history;
 
 /**
- * Names an item for ever, and grows along each history: Raft's term and index, ZAB's epoch and
- * counter.
+ * The permanent identifier of an {@link Item}, increasing along every history: Raft's term and
+ * index, or ZAB's epoch and counter.
  */
 public record Stamp(long term, long number) implements Comparable<Stamp> {
     /** Stands before the first item. */

@@ -1,8 +1,9 @@
 /**
- * What Raft and ZAB have in common: a leader's {@link coterie.consensus.history.History}, which its
- * followers copy, and whose committed part fills the slots of the log. Then read {@link
- * coterie.consensus.history.Journal}, {@link coterie.consensus.history.Followers} and {@link
- * coterie.consensus.history.Agenda}. It knows of no election.
+ * The log replication that Raft and ZAB share. Followers copy the leader's {@link
+ * coterie.consensus.history.History}, and its committed prefix fills the slots of the metadata log.
+ * Read that class first, then {@link coterie.consensus.history.Journal}, {@link
+ * coterie.consensus.history.Followers} and {@link coterie.consensus.history.Agenda}. This package
+ * knows nothing about elections.
  */
 @NullMarked
 package coterie.consensus.history;

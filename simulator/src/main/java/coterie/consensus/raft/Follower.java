@@ -17,8 +17,8 @@ import coterie.ring.NodeId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The memory of Raft, in every role: it votes once in a term, and copies the history of that term's
- * leader.
+ * Maintains a Raft server's persistent state, in every role. It votes once in each term, and
+ * replicates the history of that term's leader.
  */
 final class Follower {
     private final Generation generation;

@@ -18,7 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/** Replicates its history during one term (§5.3). */
+/** The Raft leader role, which replicates its history during one term (§5.3). */
 final class Leader {
     private final Seat seat;
     private final Journal journal;

@@ -19,8 +19,8 @@ import coterie.ring.NodeId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server of Raft, and its election (§5.2): it is a candidate while it has a canvass, and else
- * leads or follows.
+ * A Raft server, including leader election (§5.2). It is a candidate while it has a {@link
+ * Canvass}, and otherwise a leader or follower.
  */
 public final class Raft implements Voter {
     private final Seat seat;

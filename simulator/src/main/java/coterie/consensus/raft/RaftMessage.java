@@ -9,7 +9,7 @@ import coterie.consensus.history.Signature;
 import coterie.consensus.history.Stamp;
 import java.util.List;
 
-/** What Raft's servers say to each other. */
+/** The messages between Raft servers. */
 public sealed interface RaftMessage extends LogMessage {
     /** The sender's; in a pre-vote the one that the candidate would take. */
     long term();
@@ -26,15 +26,15 @@ public sealed interface RaftMessage extends LogMessage {
                 || this instanceof InstallSnapshot;
     }
 
-    /** A candidate asks, and names its last item. */
+    /** A candidate's request for a vote, with the identifier of its last item. */
     record RequestVote(Generation generation, long term, boolean isPre, Stamp last)
             implements RaftMessage {}
 
-    /** The vote is given, and on disk; a voter that does not give it says nothing. */
+    /** A granted vote, which is already durable. A voter that denies its vote does not respond. */
     record Vote(Generation generation, long term, boolean isPre, Signature signature)
             implements RaftMessage {}
 
-    /** These items follow that one; without items it is a heartbeat. */
+    /** Items to append after {@code previous}. Without items it is a heartbeat. */
     record AppendEntries(
             Generation generation,
             long term,
@@ -44,7 +44,7 @@ public sealed interface RaftMessage extends LogMessage {
             long sentNanos)
             implements RaftMessage {}
 
-    /** The items that the follower lacks are gone (§7). */
+    /** A snapshot for a follower that needs items which the leader has truncated (§7). */
     record InstallSnapshot(Generation generation, long term, Checkpoint checkpoint, long sentNanos)
             implements RaftMessage {
         @Override
@@ -54,10 +54,10 @@ public sealed interface RaftMessage extends LogMessage {
     }
 
     /**
-     * The answer to either.
+     * The response to {@link AppendEntries} or {@link InstallSnapshot}.
      *
-     * @param upTo how far the follower's disk matches; where it lacks the previous item, its last
-     *     committed one
+     * @param upTo the last matching item on the follower's disk or, if it lacks the previous item,
+     *     its last committed one
      */
     record Appended(
             Generation generation,
@@ -68,6 +68,6 @@ public sealed interface RaftMessage extends LogMessage {
             long sentNanos)
             implements RaftMessage {}
 
-    /** The question was of an earlier term than this one. */
+    /** Rejects a request from a term before this one. */
     record StaleTerm(Generation generation, long term) implements RaftMessage {}
 }

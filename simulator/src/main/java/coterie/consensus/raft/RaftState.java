@@ -6,7 +6,7 @@ import coterie.consensus.member.Votes;
 import coterie.ring.NodeId;
 import org.jspecify.annotations.Nullable;
 
-/** What a server keeps on its disk (figure 2). */
+/** The persistent state of a Raft server (figure 2). */
 public record RaftState(long term, @Nullable NodeId votedFor, History history) implements Votes {
     public static RaftState of(DurableState state) {
         return state.votes() instanceof Votes.None

@@ -11,8 +11,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One slot of Paxos, with each role in a process of its own (Lamport, "Paxos Made Simple", 2001,
- * §2).
+ * A simulation of single-decree Paxos, with each role in its own process (Lamport, "Paxos Made
+ * Simple", 2001, §2).
  */
 final class BasicPaxos {
     private static final List<String> ACCEPTORS = List.of("a1", "a2", "a3");

@@ -17,7 +17,7 @@ import java.util.SplittableRandom;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
-/** The hosts, and the network between them. */
+/** The hosts of a consensus simulation and the network between them. */
 final class Cluster {
 
     final LogProtocol protocol;

@@ -6,8 +6,8 @@ import java.util.Locale;
 import java.util.stream.IntStream;
 
 /**
- * One piece of news spreads from one node, in rounds in which nodes call a peer at random (Demers
- * et al., "Epidemic Algorithms for Replicated Database Maintenance", 1987).
+ * A simulation of one update that spreads by gossip from one node. In each round, nodes contact a
+ * random peer (Demers et al., "Epidemic Algorithms for Replicated Database Maintenance", 1987).
  */
 public final class Epidemic {
     /** A node stops spreading a rumour after so many peers that knew it already. */
@@ -16,20 +16,20 @@ public final class Epidemic {
     private static final long ROUND_MILLIS = 10;
     private static final int NEVER = Integer.MAX_VALUE;
 
-    /** Whether the caller tells, asks, or both. */
+    /** Whether the caller pushes, pulls, or does both. */
     public enum Way {
         PUSH,
         PULL,
         PUSH_PULL
     }
 
-    /** Whether nodes go on for ever, or lose interest. */
+    /** Whether nodes gossip indefinitely or eventually stop. */
     public enum Kind {
         ANTI_ENTROPY,
         RUMOUR
     }
 
-    /** How it stands once all know, or nobody spreads it any more. */
+    /** The result once all nodes have the update or none spreads it any more. */
     public record Outcome(int rounds, long messages, int ignorant) {}
 
     private final Kind kind;

@@ -31,7 +31,7 @@ import coterie.consensus.zab.ZabState;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** How the messages and disks of Raft and ZAB read in transcripts. */
+/** Formats the messages and persistent state of Raft and ZAB for transcripts. */
 final class HistoryShorthand {
     private HistoryShorthand() {}
 

@@ -19,8 +19,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A machine with a disk, on which a node may run. It carries out effects as {@link Effects} asks
- * for, one after the other; a crash leaves a prefix of what was being written.
+ * A simulated machine with a disk, on which a consensus node can run. It executes effects in order,
+ * as {@link Effects} requires. A crash leaves a prefix of the writes in progress on the disk.
  */
 final class Host {
 

@@ -19,7 +19,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 
-/** Holds what happens in a run against the {@link Rule}s, and makes its fingerprint. */
+/**
+ * Checks the events of a consensus run against the {@link Rule}s, and computes the run's
+ * fingerprint.
+ */
 final class Judge implements Witness {
 
     private static final long GOLDEN = 0x9E37_79B9_7F4A_7C15L;

@@ -5,8 +5,9 @@ import java.util.List;
 import java.util.TreeSet;
 
 /**
- * Two workers, a lock that runs out, and a store that only the holder is to write (Gray and
- * Cheriton, "Leases", 1989; the token is the sequencer of Burrows' Chubby, 2006).
+ * A simulation of two workers, an expiring lock, and a store that only the lock holder should write
+ * (Gray and Cheriton, "Leases", 1989). The fencing token is the sequencer of Chubby (Burrows,
+ * 2006).
  */
 final class Leases {
     static final long TTL_MILLIS = 1_000;

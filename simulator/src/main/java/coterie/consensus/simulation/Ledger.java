@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.List;
 
-/** A state machine whose state is the list of all commands, each with its slot. */
+/** A state machine that records every applied command with its slot. */
 final class Ledger implements StateMachine {
 
     private final List<NodeId> members;

@@ -16,7 +16,9 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What a protocol costs in a cluster with the settings of a node, in virtual time. */
+/**
+ * Measures the cost of a consensus protocol in virtual time, in a cluster with production settings.
+ */
 public final class LogCosts {
     public static final long MESSAGE_MILLIS = 1;
     public static final long SYNC_MILLIS = 5;
@@ -32,7 +34,10 @@ public final class LogCosts {
     private int decided;
     private long decidedNanos;
 
-    /** Of one decision: what all nodes together send and sync, and how long it takes the leader. */
+    /**
+     * The cost of one decision: the messages, bytes and syncs of all nodes together, and the
+     * latency at the leader.
+     */
     public record Cost(double messages, double bytes, double syncs, double millis) {}
 
     /** A cluster that has a leader, and is at rest. */

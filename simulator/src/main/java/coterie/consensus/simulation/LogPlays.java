@@ -2,7 +2,7 @@ package coterie.consensus.simulation;
 
 import coterie.consensus.raft.RaftMessage;
 
-/** The same troubles for each protocol of the log. */
+/** The scripted scenarios that are run for every consensus protocol. */
 record LogPlays(LogProtocol protocol) {
     private Transcript cluster(int joiners, long seed) {
         return new Transcript(protocol, 3, joiners, seed, Fault.NONE);

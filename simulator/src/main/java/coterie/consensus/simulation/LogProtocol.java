@@ -8,7 +8,7 @@ import coterie.consensus.raft.Raft;
 import coterie.consensus.zab.Zab;
 import java.util.Locale;
 
-/** What can stand behind the log. */
+/** The consensus protocols that can implement the metadata log. */
 public enum LogProtocol implements Voter.Protocol {
     PAXOS,
     RAFT,

@@ -14,7 +14,10 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Makes trouble for a while, one kind after the other, and all the while proposes something. */
+/**
+ * Injects one failure after another into a consensus run for a limited time, while it keeps
+ * proposing entries.
+ */
 final class Nemesis {
 
     private static final long TIMEOUT_NANOS = 1_500 * Scenario.MILLIS;

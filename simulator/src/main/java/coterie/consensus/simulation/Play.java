@@ -6,18 +6,18 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What happened in one scenario, step by step.
+ * The recorded steps of one protocol scenario.
  *
- * @param title what it shows, in lines
- * @param lanes who takes part
- * @param ending how they stand in the end
+ * @param title what the scenario demonstrates, in one or more lines
+ * @param lanes the participants
+ * @param ending their final states
  */
 public record Play(String title, List<String> lanes, List<Step> steps, List<Step> ending) {
     /**
-     * A message, or what one of them does.
+     * A message, or a participant's local action.
      *
-     * @param millis since the beginning, as it is shown; empty where the scenario knows no time
-     * @param from empty where it is about all
+     * @param millis the formatted time since the start; empty if the scenario is untimed
+     * @param from empty if the step concerns all participants
      * @param to null unless it is a message
      */
     public record Step(String millis, String from, @Nullable String to, boolean lost, String text) {

@@ -15,7 +15,7 @@ import coterie.consensus.raft.RaftState;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The mistakes that are Raft's own. */
+/** Injects the planted faults that are specific to Raft. */
 record RaftSabotage(Fault fault) {
     Votes restarted(RaftState state) {
         History history = state.history();

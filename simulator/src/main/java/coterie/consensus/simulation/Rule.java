@@ -1,6 +1,6 @@
 package coterie.consensus.simulation;
 
-/** What must hold in every run. */
+/** The properties that must hold in every consensus run. */
 enum Rule {
     /** No two nodes ever learn different entries in a slot. */
     ONE_DECISION_PER_SLOT,

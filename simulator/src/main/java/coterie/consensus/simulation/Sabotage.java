@@ -32,7 +32,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Builds a {@link Fault} into a host. */
+/** Injects a planted {@link Fault} into a {@link Host}. */
 final class Sabotage {
 
     /** Beyond every item. */

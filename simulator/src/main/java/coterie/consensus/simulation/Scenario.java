@@ -4,17 +4,17 @@ import coterie.consensus.member.LogSettings;
 import java.util.SplittableRandom;
 
 /**
- * How hard a run is.
+ * The parameters of one consensus run.
  *
- * @param seed of all of its chance
- * @param founders how many nodes the log begins with
- * @param joiners how many come later
+ * @param seed the seed of all random choices
+ * @param founders the number of initial members
+ * @param joiners the number of nodes that join later
  * @param loss the share of messages that are lost
- * @param slowestNanos how long a message takes at most; they overtake each other
- * @param syncNanos how long a write to a disk takes at most
+ * @param slowestNanos the maximum message delay; messages can be reordered
+ * @param syncNanos the maximum duration of a disk write
  * @param wipes how many disks are lost
- * @param troubleNanos how long there is trouble
- * @param paceNanos how long, at most, from one trouble to the next
+ * @param troubleNanos how long failures are injected
+ * @param paceNanos the maximum interval between two failures
  */
 record Scenario(
         LogProtocol protocol,

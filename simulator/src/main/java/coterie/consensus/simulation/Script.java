@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.function.LongFunction;
 
 /**
- * A scenario of a protocol.
+ * A named, scripted scenario that demonstrates a protocol.
  *
- * @param seed one with which it shows what its title says
+ * @param seed a seed with which the scenario shows what its title says
  */
 public record Script(String protocol, String scenario, long seed, LongFunction<Play> run) {
     /** All that there are in this simulator; the first of each protocol is its plainest. */

@@ -15,7 +15,7 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** How messages and the like read in transcripts: an incarnation is a short word. */
+/** Formats consensus messages and related values for transcripts. Incarnations are abbreviated. */
 final class Shorthand {
 
     private Shorthand() {}

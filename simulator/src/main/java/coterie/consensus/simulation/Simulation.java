@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 
-/** One run: a time of trouble, a time of quiet, and what the judge has to say. */
+/**
+ * One run of the consensus simulation: a period of failures, a period without them, and the final
+ * checks.
+ */
 final class Simulation {
 
     private static final long REST_NANOS = 7_000 * Scenario.MILLIS;
@@ -18,7 +21,7 @@ final class Simulation {
     private Simulation() {}
 
     /**
-     * What came of a run.
+     * The outcome of a run.
      *
      * @param hash its fingerprint
      * @param slots how many entries were chosen

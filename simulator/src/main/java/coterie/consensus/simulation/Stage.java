@@ -9,7 +9,7 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Named processes on the simulator's clock and network, for protocols that keep no log. */
+/** Runs named processes on the simulator's clock and network, for protocols that keep no log. */
 final class Stage {
     /** A run of a thousand nodes is counted, and not told. */
     private static final int MOST_STEPS = 1_000;

@@ -21,8 +21,8 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * A few nodes on a network that takes 1 ms and with disks that take 5 ms, and what they say and do,
- * a line each. Heartbeats and what a node says to itself are left out.
+ * A small scripted cluster that records each message and action as a line of text. Messages take 1
+ * ms and disk writes 5 ms. Heartbeats and a node's messages to itself are omitted.
  */
 final class Transcript implements Witness {
 

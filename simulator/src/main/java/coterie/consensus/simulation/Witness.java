@@ -6,7 +6,7 @@ import coterie.consensus.member.LogEvent;
 import coterie.consensus.member.Persist;
 import coterie.ring.NodeId;
 
-/** Sees what happens in a cluster, as it happens. */
+/** Observes the events of a consensus run as they happen. */
 interface Witness {
 
     /** A leader has worked this out; it may not be on its disk yet. */

@@ -18,7 +18,7 @@ import coterie.consensus.zab.ZabState;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The mistakes that are ZAB's own. */
+/** Injects the planted faults that are specific to ZAB. */
 record ZabSabotage(Fault fault) {
     Votes restarted(ZabState state) {
         History history = state.history();

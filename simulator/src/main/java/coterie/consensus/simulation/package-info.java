@@ -1,10 +1,12 @@
 /**
- * Nodes that agree on a log, in virtual time, with all that can happen to them: messages that are
- * lost, late, doubled or out of order, cut networks, crashes between any two writes to a disk, lost
- * disks, nodes that stand still and go on, and voters that change all the while.
+ * A deterministic simulation of consensus on a log, in virtual time. Messages are lost, delayed,
+ * duplicated and reordered, and the network partitions. Nodes crash between any two disk writes,
+ * lose their disks, and pause. Voters change throughout.
  *
- * <p>Read {@code Simulation}, {@code Judge}, {@code Host}, {@code Nemesis}. A run is a function of
- * its seed. It knows {@link coterie.consensus.LogNode} by its public face alone.
+ * <p>Read {@link coterie.consensus.simulation.Simulation}, {@link
+ * coterie.consensus.simulation.Judge}, {@link coterie.consensus.simulation.Host} and {@link
+ * coterie.consensus.simulation.Nemesis}. A run is a function of its seed. This package uses only
+ * the public API of {@link coterie.consensus.LogNode}.
  */
 @NullMarked
 package coterie.consensus.simulation;

@@ -23,8 +23,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The memory of ZAB, in every role: it promises each epoch once, and takes a leader's whole history
- * before any of its proposals.
+ * Maintains a ZAB process's persistent state, in every role. It promises each epoch once, and
+ * adopts a leader's whole history before it accepts any of that leader's proposals.
  */
 final class Follower {
     private final Seat seat;

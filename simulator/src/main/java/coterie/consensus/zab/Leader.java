@@ -19,8 +19,9 @@ import coterie.consensus.zab.ZabMessage.Proposal;
 import coterie.ring.NodeId;
 
 /**
- * Synchronisation and broadcast during one epoch. It proposes nothing until a majority has taken
- * its whole history, which commits that history; so it needs no rule like that of Raft's figure 8.
+ * The ZAB leader role: synchronisation and broadcast during one epoch. It proposes nothing until a
+ * majority has adopted its whole history, which commits that history. It therefore needs no rule
+ * like that of Raft's figure 8.
  */
 final class Leader {
     private final Seat seat;

@@ -3,8 +3,8 @@ package coterie.consensus.zab;
 import coterie.consensus.history.Stamp;
 
 /**
- * How recent a history is: by the epoch whose leader last synchronised it, and then by its last
- * transaction.
+ * Orders histories by how recent they are: first by the epoch of their last synchronisation, then
+ * by their last transaction.
  */
 public record Recency(long currentEpoch, Stamp last) {
     boolean isBehind(Recency other) {

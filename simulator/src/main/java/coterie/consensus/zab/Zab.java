@@ -22,8 +22,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A process of ZAB, and its discovery. The paper's leader fetches the most recent history of a
- * majority; here, as in ZooKeeper, only a candidate that has it goes on.
+ * A ZAB process, including the discovery phase. In the paper, the leader fetches the most recent
+ * history of a majority. Here, as in ZooKeeper, only a candidate that already has that history
+ * proceeds.
  */
 public final class Zab implements Voter {
     private final Seat seat;

@@ -11,7 +11,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What ZAB's processes say to each other, in the order of its phases. A zxid is a {@link Stamp}.
+ * The messages between ZAB processes, in the order of the protocol's phases. A zxid is a {@link
+ * Stamp}.
  */
 public sealed interface ZabMessage extends LogMessage {
     @Override
@@ -19,25 +20,28 @@ public sealed interface ZabMessage extends LogMessage {
         return this instanceof Looking || this instanceof OfLeader;
     }
 
-    /** What the leader of an epoch says, or one that wants to be. */
+    /** A message from the leader or prospective leader of an epoch. */
     sealed interface OfLeader extends ZabMessage {
         long epoch();
     }
 
-    /** Election: the sender hears no leader, and offers itself. */
+    /** Election: the sender hears from no leader, and stands as a candidate. */
     record Looking(Generation generation, Recency recency) implements ZabMessage {}
 
-    /** Discovery: the sender supports it, and names the last epoch that it has promised. */
+    /**
+     * Discovery: the sender supports the candidate, and reports the last epoch that it has
+     * promised.
+     */
     record CurrentEpoch(Generation generation, long acceptedEpoch, Signature signature)
             implements ZabMessage {}
 
-    /** Promise to take nothing of an earlier epoch. */
+    /** Asks for a promise to accept nothing from an earlier epoch. */
     record NewEpoch(Generation generation, long epoch, long sentNanos) implements OfLeader {}
 
     /**
-     * It is promised, and the sender waits to be synchronised.
+     * The sender has promised the epoch and awaits synchronisation.
      *
-     * @param isFirst whether no other candidate has had the promise of this epoch
+     * @param isFirst whether the sender has promised this epoch to no other candidate
      */
     record AckEpoch(
             Generation generation,
@@ -49,7 +53,7 @@ public sealed interface ZabMessage extends LogMessage {
             long sentNanos)
             implements ZabMessage {}
 
-    /** Synchronisation: this is the leader's whole history after that transaction. */
+    /** Synchronisation: the leader's whole history after {@code previous}. */
     record NewLeader(
             Generation generation,
             long epoch,
@@ -65,17 +69,17 @@ public sealed interface ZabMessage extends LogMessage {
     }
 
     /**
-     * Broadcast: the next transaction. It names the one before, since this network is no TCP and
-     * keeps no order.
+     * Broadcast: the next transaction. It names its predecessor because this network, unlike TCP,
+     * reorders messages.
      */
     record Proposal(Generation generation, long epoch, Stamp previous, Item item, long sentNanos)
             implements OfLeader {}
 
-    /** The sender's disk has the history of this epoch up to there. */
+    /** The sender has durably stored this epoch's history up to {@code upTo}. */
     record Ack(Generation generation, long epoch, Stamp upTo, Signature signature, long sentNanos)
             implements ZabMessage {}
 
-    /** Deliver all up to there. */
+    /** Tells a follower to deliver all transactions up to {@code upTo}. */
     record Commit(Generation generation, long epoch, Stamp upTo) implements OfLeader {}
 
     /** A heartbeat, which shows a follower what it has missed. */

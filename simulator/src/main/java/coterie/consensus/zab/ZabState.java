@@ -7,10 +7,10 @@ import coterie.ring.NodeId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a process keeps on its disk.
+ * The persistent state of a ZAB process.
  *
- * @param acceptedEpoch the last one that it has promised
- * @param currentEpoch that of the last leader whose history it has taken
+ * @param acceptedEpoch the last epoch that it has promised
+ * @param currentEpoch the epoch of the last leader whose history it has adopted
  */
 public record ZabState(
         long acceptedEpoch, @Nullable NodeId promisedTo, long currentEpoch, History history)

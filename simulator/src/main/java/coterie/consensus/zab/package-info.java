@@ -1,8 +1,9 @@
 /**
  * ZAB (Junqueira, Reed and Serafini, "Zab: High-performance broadcast for primary-backup systems",
- * 2011). In reading order: {@link coterie.consensus.zab.ZabMessage}, {@code Follower}, {@link
- * coterie.consensus.zab.Zab} for discovery, {@code Leader} for synchronisation and broadcast. It is
- * pure, and runs in the simulators alone.
+ * 2011). In reading order: {@link coterie.consensus.zab.ZabMessage}, {@link
+ * coterie.consensus.zab.Follower}, {@link coterie.consensus.zab.Zab} for discovery, and {@link
+ * coterie.consensus.zab.Leader} for synchronisation and broadcast. The code performs no I/O, and
+ * runs only in simulations.
  */
 @NullMarked
 package coterie.consensus.zab;

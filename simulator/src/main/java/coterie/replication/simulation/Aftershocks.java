@@ -3,8 +3,8 @@ package coterie.replication.simulation;
 import java.util.SplittableRandom;
 
 /**
- * Trouble while the healed cluster brings its replicas together: records and hints rot, and the
- * network is cut for a moment. It ends by itself.
+ * Injects failures while the healed cluster converges: corrupt records and hints, and brief network
+ * partitions. It stops after a fixed time.
  */
 final class Aftershocks {
 

@@ -10,13 +10,13 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The N and the R or W of one request, as asked for and as they must be understood.
+ * The N and the R or W of one request, both as requested and as resolved.
  *
- * @param n as asked for, or null for the bucket's
- * @param count as asked for, or null for the bucket's
- * @param kind whose answers count, as asked for, or null for the bucket's
- * @param settledN what N comes to
- * @param required what R or W comes to
+ * @param n as requested, or null for the bucket's default
+ * @param count as requested, or null for the bucket's default
+ * @param kind which nodes' responses count, as requested, or null for the bucket's default
+ * @param settledN the resolved N
+ * @param required the resolved R or W
  */
 record Ask(
         @Nullable Integer n,

@@ -23,9 +23,9 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * What a node says in an exchange that has lost its mind: it asks for what there is not, and
- * answers what cannot be. All of it can be told from sense by whoever hears it; a peer that lies
- * convincingly is beyond what replicas can find out about each other.
+ * Replaces a node's anti-entropy messages with invalid ones: requests for things that do not exist,
+ * and impossible replies. The receiver can recognise all of them as invalid. Replicas cannot detect
+ * a peer that lies plausibly, so that is not simulated.
  */
 final class Babble {
 

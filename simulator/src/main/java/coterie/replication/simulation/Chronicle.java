@@ -43,8 +43,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log on which the cluster agrees, written down as it first came to any disk, and what its
- * commands come to. All that any node has, and goes by, must be that.
+ * The reference copy of the metadata log, with the cluster metadata that results from it. Each
+ * entry is recorded when it first reaches any disk. Whatever a node stores or acts on must match
+ * it.
  */
 final class Chronicle {
 

@@ -17,9 +17,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that makes one request after the other, to any node that runs: it reads, writes, deletes
- * and lists, with the contexts that it holds, with outdated ones and with none. Sometimes it does
- * not wait for the answer.
+ * A simulated client that sends one request after another to any running node. It reads, writes,
+ * deletes and lists, with current, stale or no contexts. Sometimes it does not wait for the
+ * response.
  */
 final class Client {
 
@@ -88,7 +88,7 @@ final class Client {
         process.onDeath(turn::end);
     }
 
-    /** One request of this client, after which it goes on once, whatever ends it. */
+    /** One request of this client. However it ends, the client continues exactly once. */
     private final class Turn {
         private boolean ended;
 

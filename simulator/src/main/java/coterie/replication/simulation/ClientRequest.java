@@ -8,8 +8,8 @@ import java.util.Arrays;
 import java.util.function.Consumer;
 
 /**
- * A client's request to one process, which must be answered exactly once, and in time, while that
- * process lives.
+ * A client's request to one process. It checks that the process responds exactly once and in time,
+ * unless the process dies.
  */
 final class ClientRequest {
 

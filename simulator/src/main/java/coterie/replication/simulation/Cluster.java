@@ -31,7 +31,9 @@ import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/** The whole simulated world: machines, the network between them, and the truth about every key. */
+/**
+ * The state of a cluster simulation: the machines, the network, and the true history of every key.
+ */
 final class Cluster {
 
     private static final int MOST_COPIES = 3;

@@ -10,8 +10,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * What a healed cluster must come to by itself, with no client to help it: replicas that are equal
- * and sure of themselves, nothing owed, and nothing left to repair.
+ * Checks that a healed cluster converges without client requests: replicas are equal and verified,
+ * no repair is pending, and further rounds repair nothing.
  */
 final class Convergence {
 

@@ -6,7 +6,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Ways to cut the network in pieces. Each adds to what is cut already. */
+/** Creates network partitions of various shapes. Each adds to the existing ones. */
 final class Cuts {
 
     /** How often a flapping connection goes and comes back. */

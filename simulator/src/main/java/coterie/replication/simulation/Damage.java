@@ -13,11 +13,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records and hints that rot on a disk.
+ * Corrupts records and hints on simulated disks.
  *
- * <p>Only such a record is damaged as another disk has all of, and only such a hint as some primary
- * has all of: no protocol could bring the last copy back, and its loss would say nothing. And no
- * record is damaged again before a replica had the time to make it sound.
+ * <p>A record is corrupted only if another disk has all its content, and a hint only if some
+ * primary does. No protocol can restore the last copy, so losing it would prove nothing. A record
+ * is not corrupted again before a replica has had time to repair it.
  */
 final class Damage {
 
@@ -33,9 +33,9 @@ final class Damage {
     }
 
     /**
-     * What may rot.
+     * A record or hint that may be corrupted.
      *
-     * @param target for whom it is kept, or the node itself for its own record
+     * @param target the hint's target, or the node itself for its own record
      */
     private record Victim(NodeId node, NodeId target, Key key) implements Comparable<Victim> {
 

@@ -22,8 +22,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has happen what a test wants to happen, in a run in which the ring changes while clients work:
- * changes, and trouble at certain of their steps.
+ * Lets a test script ring changes, and failures at chosen steps of them, while clients keep
+ * running.
  */
 final class Director {
 

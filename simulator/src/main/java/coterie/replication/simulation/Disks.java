@@ -22,7 +22,10 @@ import java.util.List;
 import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
 
-/** The disks of a machine, one for each shard: what they hold, whether or not a process runs. */
+/**
+ * The disks of a {@link Machine}, one for each shard. Their contents are accessible whether or not
+ * a process is running.
+ */
 final class Disks {
 
     private final Partitioner partitioner;

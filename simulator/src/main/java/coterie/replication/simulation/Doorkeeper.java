@@ -4,9 +4,9 @@ import coterie.consensus.Snapshot;
 import java.util.SplittableRandom;
 
 /**
- * Lets machines in that know nothing of what the cluster agrees on: newcomers, and members whose
- * disks were lost, which join again under their ids. Any member that knows them tells them all, and
- * each begins with that as an acceptor that has never voted.
+ * Simulates the join of machines that have no cluster metadata: new nodes, and members that lost
+ * their disks and rejoin under the same id. Any member that knows the machine supplies a snapshot,
+ * from which the machine starts as an acceptor that has never voted.
  */
 final class Doorkeeper {
 

@@ -30,8 +30,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the scenario's {@link Fault} into what lies between a node and one of its engines: what it
- * keeps for others, what is owed, and when a tombstone goes.
+ * Injects the scenario's {@link Fault} between a node and one of its storage engines. These faults
+ * concern hints, pending repairs and the purging of tombstones.
  */
 final class EngineSabotage {
 

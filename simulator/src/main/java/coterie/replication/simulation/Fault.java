@@ -1,8 +1,8 @@
 package coterie.replication.simulation;
 
 /**
- * A mistake built into every node of a run on purpose, to see that its checker finds it. The node's
- * own code has none of these: they are made in what the simulator puts around it.
+ * A bug that is deliberately planted in every node of a run, to verify that a checker detects it.
+ * Faults are injected by the simulator's wrappers and are not in the node's code.
  */
 public enum Fault {
     /** No mistake. */

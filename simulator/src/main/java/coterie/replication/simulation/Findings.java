@@ -3,7 +3,7 @@ package coterie.replication.simulation;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The rules broken so far. */
+/** Collects the rule violations of a run. */
 final class Findings {
 
     /** Enough to see what is wrong; what comes later mostly follows from the first. */

@@ -19,8 +19,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The end of a run: all faults end, every key is read from all replicas until nothing changes any
- * more, and then the replicas must be equal and hold all that was promised.
+ * The final phase of a run. All failures end, and every key is read from all replicas until nothing
+ * changes. The replicas must then be equal and hold every guaranteed write.
  */
 final class Healing {
 

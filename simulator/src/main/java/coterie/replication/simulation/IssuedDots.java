@@ -7,7 +7,10 @@ import java.util.Comparator;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Every counter that any shard of any node has issued, under whatever key: each once, for ever. */
+/**
+ * Records the counters that all shards of all nodes have issued, across all keys, and checks that
+ * none is issued twice.
+ */
 final class IssuedDots {
 
     private final Findings findings;

@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Holds every answer that a client gets against the truth. */
+/** Checks every response that a client receives against the true history of its key. */
 final class Judge {
 
     private final Cluster cluster;
@@ -58,7 +58,7 @@ final class Judge {
                 cluster.history(key).gone());
     }
 
-    /** A read under way. */
+    /** A read in flight. */
     final class Reading {
         private final ClientRequest request;
         private final Key key;
@@ -142,7 +142,7 @@ final class Judge {
                 new ClientRequest(cluster, process, what, timeoutNanos), key, ask, seen, value);
     }
 
-    /** A write under way. */
+    /** A write in flight. */
     final class Writing {
         private final ClientRequest request;
         private final Key key;

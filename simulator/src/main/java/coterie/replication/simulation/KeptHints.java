@@ -32,8 +32,8 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * All hints that nodes have told of, until they end: each must have been brought to where it
- * belongs, or it must be known that it was not.
+ * Tracks every hint that nodes have reported, until it is removed. Each must be delivered to its
+ * target, or be known to be undelivered.
  */
 final class KeptHints {
 

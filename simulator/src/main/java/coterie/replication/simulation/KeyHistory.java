@@ -20,12 +20,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The true history of one key: every write that was given a dot, and for each the set of all writes
- * that it superseded.
+ * The true history of one key: every write that received a dot, and the set of writes that each
+ * superseded.
  *
- * <p>Causal contexts compress such sets; here they stand written out, so that what the cluster
- * claims can be held against what was the case. A set of writes is the set of their indices, and is
- * <em>closed</em> if it has with each write its past.
+ * <p>Causal contexts compress such sets. Here they are explicit, so that the cluster's claims can
+ * be checked against what happened. A set of writes is a set of their indices. It is
+ * <em>closed</em> if it contains the causal past of each of its writes.
  */
 final class KeyHistory {
 

@@ -10,12 +10,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connection that one process keeps to one peer, as the transport would: opened at the first
- * message, and again, after a pause, whenever it is lost.
+ * A simulated connection from one process to one peer. As in the real transport, it opens on the
+ * first message, and reopens after a delay whenever it is lost.
  *
- * <p>It leads to one process of the peer. What it carries never reaches that process's successor,
- * and it breaks once it meets it. Unlike those of TCP, its messages may be lost, doubled and
- * overtaken: the node must not rely on anything else.
+ * <p>It is bound to one process of the peer. Its messages never reach a restarted peer, and it
+ * breaks when it encounters one. Unlike TCP, it may lose, duplicate and reorder messages, and nodes
+ * must tolerate that.
  */
 final class Link {
 

@@ -24,7 +24,7 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** A computer: its disks last, the processes on it come and go, one at a time. */
+/** A simulated machine. Its disks persist across the processes that run on it, one at a time. */
 final class Machine {
 
     private static final long HOUR_MILLIS = 3_600_000;

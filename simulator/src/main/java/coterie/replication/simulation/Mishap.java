@@ -1,8 +1,8 @@
 package coterie.replication.simulation;
 
 /**
- * What may befall a cluster and is rare enough that a test must see to it that it does: the
- * coverage marks of the simulator itself, as {@link coterie.replication.Event} has those of nodes.
+ * The rare failures that tests must confirm the simulation produces. They are the simulator's own
+ * coverage marks, as {@link coterie.replication.Event} has those of nodes.
  */
 public enum Mishap {
     CLOCK_AN_HOUR_OFF,

@@ -8,7 +8,7 @@ import coterie.storage.Change;
 import coterie.storage.Held;
 import coterie.storage.UpdateOutcome;
 
-/** Who retells what the nodes of a run say and do. Each of these is told at its moment. */
+/** Observes the messages, storage operations and events of the nodes in a run, as they happen. */
 interface Narrator {
 
     /** Tells nobody. */

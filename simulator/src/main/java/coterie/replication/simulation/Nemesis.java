@@ -11,7 +11,7 @@ import coterie.ring.Ring;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Who brings trouble: one thing after the other, at random, until it is told to stop. */
+/** Injects one random failure after another until it is stopped. */
 final class Nemesis {
 
     private static final long LONGEST_TROUBLE_NANOS = 3_000 * Scenario.MILLIS;

@@ -27,8 +27,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One life of a node, from its start to its death. Once it is dead nothing of it runs any more: its
- * mailboxes and timers come to nothing, and its disks have forgotten what it had not synced.
+ * One simulated process of a node, from its start to its death. Afterwards none of its code runs:
+ * its mailboxes and timers are inert, and its disks have lost all unsynced writes.
  */
 final class NodeProcess {
 

@@ -36,8 +36,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An engine that tells the key's history of every dot issued and every record stored, before
- * anybody else learns of it.
+ * A storage engine wrapper that reports every issued dot and stored record to the {@link
+ * KeyHistory}, before anything else sees them.
  */
 final class ObservedEngine implements StorageEngine {
 
@@ -86,7 +86,7 @@ final class ObservedEngine implements StorageEngine {
         engine.update(observed);
     }
 
-    /** Hears of a step before the node does. */
+    /** Receives each step of an update before the node does. */
     private final class Observer implements UpdateListener {
 
         private final Slot slot;

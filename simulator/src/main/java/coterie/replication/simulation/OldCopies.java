@@ -17,15 +17,16 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Disks that become what they once were: somebody has copied a machine's folder, while it ran or
- * after it was shut down in order, and later puts the copy back.
+ * Simulates restoring a machine's data directory from an old copy, taken while it ran or after a
+ * clean shutdown.
  *
- * <p>What may be claimed then: the machine goes on under another incarnation, so no dot is issued
- * twice; and what was acknowledged or read is there at the end, as long as another replica holds
- * it. What may not: where the files keep their identity and no witness responds, the copy is taken
- * for current, so no read may count on earlier quorums. And a copy that is older than the
- * collection of a tombstone, or than the shortening of a context, brings back what was superseded:
- * such a copy is not put back here, nor while a collection may be under way.
+ * <p>Two guarantees still hold. The machine continues under a new incarnation, so no dot is issued
+ * twice. Whatever was acknowledged or read survives, provided that another replica holds it.
+ *
+ * <p>Two do not. If the files keep their identity and no witness responds, the rollback goes
+ * undetected, so reads cannot rely on earlier quorums. A copy that predates the purge of a
+ * tombstone or the pruning of a context resurrects superseded values. Such a copy is never restored
+ * here, and no copy is restored while a purge may be in progress.
  */
 final class OldCopies {
 

@@ -12,9 +12,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who changes the ring: one change after the other, each asked for through any member until it is
- * granted or cannot be. Sometimes the change under way is cancelled, or another one asked for
- * meanwhile.
+ * A simulated operator who requests one ring change after another. Each is retried through any
+ * member until it is accepted or impossible. Sometimes the operator cancels the change in progress,
+ * or requests another one concurrently.
  */
 final class Operator {
 
@@ -50,14 +50,14 @@ final class Operator {
     }
 
     /**
-     * A change that is wanted.
+     * A ring change that the operator intends to make.
      *
-     * @param newcomer the machine that becomes a member by it, or null
+     * @param newcomer the machine that it adds, or null
      * @param isDead whether it removes a machine that is out of use
      */
     record Wanted(RingChange change, @Nullable Machine newcomer, boolean isDead) {}
 
-    /** What has become of it so far. */
+    /** The progress of one requested change. */
     private static final class Wish {
         final Wanted wanted;
         int attempts;

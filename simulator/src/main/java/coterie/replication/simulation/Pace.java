@@ -3,7 +3,7 @@ package coterie.replication.simulation;
 import coterie.replication.simulation.Scenario.Weather;
 import java.util.SplittableRandom;
 
-/** How long the things take that nobody is to blame for. */
+/** The durations of messages, syncs and reads in the absence of failures. */
 public enum Pace {
     /** Now so, now so, as the seed has it. */
     VARIED {

@@ -5,11 +5,11 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * What the cluster has promised about one key: which writes it acknowledged, and what the reads of
- * a majority have shown.
+ * The guarantees that the cluster has given for one key: the writes that it acknowledged, and those
+ * that majority reads returned.
  *
- * <p>What a request may rely on is settled when it begins; what is promised meanwhile does not bind
- * its answer.
+ * <p>The guarantees that apply to a request are fixed when it starts. Later ones do not constrain
+ * its response.
  */
 final class Promises {
 
@@ -28,10 +28,10 @@ final class Promises {
     private record Shown(BitSet known, int n, int r) {}
 
     /**
-     * What an answer must show.
+     * The writes that a response must reflect.
      *
-     * @param written the writes that were acknowledged by a quorum which its own must meet
-     * @param shown what earlier reads of a majority have shown, whose own meets it
+     * @param written the writes acknowledged by a quorum that must intersect the request's own
+     * @param shown the writes returned by earlier majority reads whose quorums intersect it
      */
     record Due(BitSet written, BitSet shown) {}
 

@@ -26,7 +26,7 @@ import coterie.storage.StoredRecord;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Builds the scenario's {@link Fault} into what a process does while the ring changes. */
+/** Injects the scenario's {@link Fault} into a process's handling of ring changes. */
 final class RingSabotage {
 
     private final Cluster cluster;

@@ -1,6 +1,6 @@
 package coterie.replication.simulation;
 
-/** What must hold in every run. */
+/** The properties that must hold in every run of the cluster simulation. */
 public enum Rule {
     /** What was acknowledged or read is still there, or a client who had seen it superseded it. */
     NO_WRITE_LOST,

@@ -36,10 +36,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Builds the scenario's {@link Fault} into a process, as far as it lies in what the process says
- * and hears.
- */
+/** Injects the scenario's {@link Fault} into the messages that a process sends and receives. */
 final class Sabotage {
 
     /** What makes an id one that nobody has seen. */

@@ -17,23 +17,23 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one run is about: everything that its seed decides before it begins.
+ * The parameters of one cluster simulation, all derived from its seed before the run starts.
  *
- * @param seed where all randomness comes from
+ * @param seed the seed of all random choices
  * @param ring the cluster
  * @param shards the storage shards of each node, in the order of the ring's members
- * @param keys what is read and written; few, so that clients meet
- * @param clients how many there are
- * @param requests how many all of them make
+ * @param keys the keys in use; few, so that clients conflict
+ * @param clients the number of clients
+ * @param requests the total number of requests
  * @param thinkNanos how long a client pauses on average
- * @param requestsInFlight what a shard of a node takes at once
- * @param siblings the most siblings of a key
- * @param weather how bad the network is
- * @param troubles what befalls the nodes
- * @param pace how long things take
- * @param upkeep what nodes keep for others, and how they repair
- * @param turnover how the members come and go
- * @param fault the mistake built in, if any
+ * @param requestsInFlight the limit of concurrent requests per shard
+ * @param siblings the maximum number of siblings of a key
+ * @param weather the network faults
+ * @param troubles the node failures
+ * @param pace the normal latencies
+ * @param upkeep the hint and repair settings
+ * @param turnover the membership changes
+ * @param fault the planted fault, if any
  */
 public record Scenario(
         long seed,
@@ -64,12 +64,12 @@ public record Scenario(
     private static final int STAGED_KEYS = 16;
 
     /**
-     * How the network behaves between two nodes.
+     * The delay and fault rates of the network between two nodes.
      *
-     * @param delayNanos of an average message
+     * @param delayNanos the mean message delay
      * @param dropped the share of messages that are lost
-     * @param doubled the share that arrives twice
-     * @param straggling the share that is much later than others, and so overtaken
+     * @param doubled the share that is duplicated
+     * @param straggling the share that is delayed much longer, and so reordered
      * @param broken the share after which the connection breaks
      */
     public record Weather(
@@ -80,14 +80,14 @@ public record Scenario(
     }
 
     /**
-     * What befalls the nodes.
+     * The rates of node and disk failures.
      *
-     * @param everyNanos how long it takes on average until the next trouble; 0 for never
-     * @param damageEveryNanos how long it takes on average until the next record rots; 0 for never
-     * @param wipeEveryNanos how long it takes on average until the next disk is lost; 0 for never
-     * @param crashes the share of a node's writes after which it crashes before long: while they
-     *     are on their way, or sync
-     * @param longestDownNanos how long a node is down at most
+     * @param everyNanos the mean time between failures; 0 for none
+     * @param damageEveryNanos the mean time between corrupted records; 0 for none
+     * @param wipeEveryNanos the mean time between lost disks; 0 for none
+     * @param crashes the share of a node's writes that are soon followed by a crash, while they are
+     *     in flight or syncing
+     * @param longestDownNanos the maximum downtime of a node
      */
     public record Troubles(
             long everyNanos,
@@ -101,12 +101,13 @@ public record Scenario(
     }
 
     /**
-     * What the nodes are told of repair.
+     * The hint and repair settings of the nodes.
      *
-     * @param hints what they keep for others
-     * @param hintBytes the most that the hints for one target may weigh in a shard
-     * @param repair how they compare what they hold, and when they forget deletions
-     * @param budgetBytes what a shard may spend on it a second, or 0 for what clients do not feel
+     * @param hints the hinted handoff settings
+     * @param hintBytes the maximum size of a shard's hints for one target
+     * @param repair the settings for anti-entropy repair and for purging tombstones
+     * @param budgetBytes a shard's repair budget per second, or 0 for a rate that does not affect
+     *     clients
      */
     public record Upkeep(
             HintSettings hints, long hintBytes, RepairSettings repair, long budgetBytes) {

@@ -2,7 +2,7 @@ package coterie.replication.simulation;
 
 import coterie.simulator.VirtualTime;
 
-/** The virtual time of a cluster simulation, in which every task has a name and is traced. */
+/** The event queue of a cluster simulation, in which every task has a name and is traced. */
 final class Schedule {
 
     private final VirtualTime time = new VirtualTime();

@@ -9,12 +9,11 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 
 /**
- * Two replicas that each lose other records, while they are down and without a trace: no checksum
- * fails, and nothing says that there was anything. Only a comparison of all that they hold can
- * tell.
+ * Removes different records from two stopped replicas, undetectably: no checksum fails and no trace
+ * remains. Only a full comparison of the replicas can reveal the loss.
  *
- * <p>It comes when everything is healed, since no replica can know that it has forgotten: a strict
- * read would rightly believe it.
+ * <p>It happens only after the cluster has healed, because a replica cannot know about the loss,
+ * and a strict read would correctly trust it.
  */
 final class SilentLoss {
 

@@ -13,8 +13,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * A process's part in the agreement: whom the process talks to follows what was agreed on, as the
- * transport would have it.
+ * Runs the metadata log in a simulated process. The process's peers follow the cluster metadata, as
+ * they do in the real transport.
  */
 final class SimulatedAgreement implements AgreementListener {
 

@@ -24,8 +24,8 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * The protocol of a cluster's log. Paxos goes through its real codecs; Raft and ZAB have none, so
- * the bytes of a state only say which one it is.
+ * Provides the consensus protocol of a simulated cluster's metadata log. Paxos uses its real
+ * codecs. Raft and ZAB have none, so their encoded state is only a reference to the state object.
  */
 final class SimulatedLogs implements LogKeeping {
     private final LogProtocol protocol;

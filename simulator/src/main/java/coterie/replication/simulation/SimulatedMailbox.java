@@ -3,7 +3,7 @@ package coterie.replication.simulation;
 import coterie.ring.NodeId;
 import coterie.storage.Mailbox;
 
-/** A shard's place in virtual time: one task after the other, unless its process has died. */
+/** A shard's mailbox in virtual time. It runs tasks one at a time, unless its process has died. */
 final class SimulatedMailbox implements Mailbox {
 
     private final Schedule schedule;

@@ -3,7 +3,7 @@ package coterie.replication.simulation;
 import coterie.replication.shard.StateStore;
 import java.util.SplittableRandom;
 
-/** A process's access to a small state on its machine's disk: what it saves takes its time. */
+/** A process's {@link StateStore} on a {@link StateDisk}. Each save takes virtual time. */
 final class SimulatedStore implements StateStore {
 
     private final Cluster cluster;

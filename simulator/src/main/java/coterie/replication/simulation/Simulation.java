@@ -11,11 +11,11 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * A whole cluster in one thread and in virtual time: real nodes, with everything around them made
- * up from a seed.
+ * One run of a whole cluster in one thread and in virtual time. The nodes are real, and their
+ * environment is generated from a seed.
  *
- * <p>Clients work while the nemesis makes trouble; then the cluster is healed, and what is left is
- * held against the truth.
+ * <p>Clients send requests while the {@link Nemesis} injects failures. The cluster is then healed,
+ * and its final state is checked against the true history.
  */
 public final class Simulation {
 
@@ -59,17 +59,18 @@ public final class Simulation {
     }
 
     /**
-     * What became of a run.
+     * The outcome of a run.
      *
-     * @param scenario what was run
-     * @param traceHash the fingerprint of all that happened, the same whenever the scenario is run
-     * @param events how many things happened
-     * @param answered how many requests were answered
+     * @param scenario the run's parameters
+     * @param traceHash the fingerprint of all events, which is the same whenever the scenario is
+     *     run
+     * @param events the number of events
+     * @param answered how many requests got a response
      * @param failed how many of them failed
-     * @param violations the rules that it broke, the first ones first; none if all is well
+     * @param violations the rule violations in order of occurrence; empty if the run passed
      * @param marks how often each event was seen
-     * @param mishaps what befell the cluster
-     * @param membership who its members are in the end
+     * @param mishaps the rare failures that occurred
+     * @param membership the final members
      */
     public record Result(
             Scenario scenario,

@@ -4,8 +4,8 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a machine keeps a small state apart from its shards: one in the place of the one before,
- * and of a save that a crash meets halfway the one or the other.
+ * A machine's simulated storage for one small state outside its shards. Each save replaces the
+ * previous state, and a crash during a save leaves either the old state or the new one.
  */
 final class StateDisk {
 

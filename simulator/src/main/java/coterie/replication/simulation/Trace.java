@@ -1,8 +1,8 @@
 package coterie.replication.simulation;
 
 /**
- * A fingerprint of all that has happened in a run, in its order: the same seed must give the same
- * one, or something that is not the seed's has had a say.
+ * A fingerprint of all events of a run, in order. The same seed must produce the same fingerprint;
+ * a difference reveals nondeterminism.
  */
 final class Trace {
 

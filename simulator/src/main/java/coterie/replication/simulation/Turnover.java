@@ -4,17 +4,18 @@ import coterie.consensus.simulation.LogProtocol;
 import java.util.SplittableRandom;
 
 /**
- * How the members come and go in a run.
+ * The parameters of the membership changes in a run.
  *
- * @param agreed whether the nodes agree on the ring at all; otherwise it never changes
- * @param changes how many changes of the ring are asked for, one after the other
- * @param mostMembers how many members there are at once, at most
- * @param pauseNanos how long the operator waits on average before the next one
- * @param voters how many members vote, at most
+ * @param agreed whether the nodes run a metadata log; if not, the ring never changes
+ * @param changes the number of ring changes, requested one after another
+ * @param mostMembers the maximum number of members at one time
+ * @param pauseNanos the operator's mean pause between changes
+ * @param voters the maximum number of voters
  * @param leaseNanos how long a lease lasts
- * @param driftMillionths how much a clock gains or loses at most, of a million
- * @param settings whether the properties of buckets change on the way; clients do without them then
- * @param log by which protocol they agree
+ * @param driftMillionths the maximum clock drift, in parts per million
+ * @param settings whether bucket properties change during the run, in which case clients do not
+ *     rely on them
+ * @param log the consensus protocol
  */
 public record Turnover(
         boolean agreed,

@@ -6,7 +6,10 @@ import coterie.storage.version.Value;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** The values that clients write: each names its write, and none is written twice. */
+/**
+ * Creates the values that clients write. Each value identifies its write, and none is written
+ * twice.
+ */
 final class Values {
 
     private static final byte PADDING = '.';

@@ -3,11 +3,11 @@ package coterie.replication.simulation;
 import java.util.Locale;
 
 /**
- * A rule that a run has broken.
+ * A violation of a {@link Rule} in a run.
  *
- * @param rule which
+ * @param rule the violated rule
  * @param atNanos when, in nanoseconds since the run began
- * @param what in words, with the values that show it
+ * @param what a description, with the offending values
  */
 public record Violation(Rule rule, long atNanos, String what) {
 

@@ -12,12 +12,12 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Disks that are lost, one or all of a machine, which comes back with empty ones in their place.
+ * Simulates the loss of one or all disks of a machine, which restarts with empty ones.
  *
- * <p>As many as the promises allow: what was acknowledged or read must be on a disk of another
- * replica, since no protocol brings the last copy back; and no machine loses a disk while another
- * one has not yet learned again what it had forgotten. With W=2 of 3, two that have forgotten are a
- * majority that knows of nothing.
+ * <p>Losses are limited to what the guarantees tolerate. Whatever was acknowledged or read must be
+ * on another replica's disk, because no protocol can restore the last copy. No machine loses a disk
+ * while another is still recovering its lost data: with W=2 of 3, two wiped replicas would be a
+ * majority that lacks the write.
  */
 final class Wipes {
 

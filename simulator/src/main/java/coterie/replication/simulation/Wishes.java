@@ -19,8 +19,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an operator may come to want. Only such a machine is given up as the promises allow: what
- * was acknowledged or read is on the disk of another replica, and a majority of voters remains.
+ * Generates the random changes that the {@link Operator} requests. A machine is abandoned only if
+ * the guarantees tolerate it: whatever was acknowledged or read is on another replica's disk, and a
+ * majority of the voters remains.
  */
 final class Wishes {
 

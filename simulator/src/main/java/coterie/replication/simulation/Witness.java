@@ -1,6 +1,6 @@
 package coterie.replication.simulation;
 
-/** Who reads along what happens in a run. */
+/** Receives each traced event of a run. */
 @FunctionalInterface
 public interface Witness {
 

@@ -8,17 +8,17 @@ import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A write that some replica has given a dot.
+ * A write to which a replica has assigned a dot.
  *
- * @param index its number among the writes of its key, in the order of their dots' birth
+ * @param index its position among its key's writes, in the order in which their dots were issued
  * @param dot its identity in the cluster
  * @param value what was written
  * @param seen the context that the client sent
- * @param coordinator who issued the dot
- * @param atNanos when
- * @param superseded the indices of the writes that its client's context covered, or that its
- *     coordinator held where it had none
- * @param past the indices of all writes that it superseded, those that they superseded among them
+ * @param coordinator the node that issued the dot
+ * @param atNanos when the dot was issued
+ * @param superseded the indices of the writes that the client's context covered or, without a
+ *     context, that the coordinator held
+ * @param past the indices of all writes that it superseded, directly or transitively
  */
 record Write(
         int index,

@@ -1,15 +1,19 @@
 /**
- * The simulator: whole clusters in one thread from a seed, with a virtual clock and a network and
- * disks that fail.
+ * The deterministic cluster simulation: whole clusters in one thread, generated from a seed, with a
+ * virtual clock and a faulty network and disks.
  *
  * <p>Read {@link coterie.replication.simulation.Simulation}, then {@link
- * coterie.replication.simulation.Scenario} (what a seed decides), {@code Cluster}, {@code Machine}
- * and {@code NodeProcess} (the world), {@code Client} and {@code Nemesis} (who acts in it), and
- * {@code KeyHistory}, {@code Promises} and {@code Judge} (who knows the truth, and checks). What
- * must hold stands in {@link coterie.replication.simulation.Rule}.
+ * coterie.replication.simulation.Scenario} for the parameters. {@link
+ * coterie.replication.simulation.Cluster}, {@link coterie.replication.simulation.Machine} and
+ * {@link coterie.replication.simulation.NodeProcess} model the cluster. {@link
+ * coterie.replication.simulation.Client} and {@link coterie.replication.simulation.Nemesis}
+ * generate requests and failures. {@link coterie.replication.simulation.KeyHistory}, {@link
+ * coterie.replication.simulation.Promises} and {@link coterie.replication.simulation.Judge} record
+ * the true history and check responses. {@link coterie.replication.simulation.Rule} lists the
+ * checked properties.
  *
- * <p>It obeys the same bans on clocks, threads and randomness as the node that it runs, and needs
- * no test library, since {@code ./coterie simulate} runs it, too.
+ * <p>This package obeys the same bans on clocks, threads and randomness as the node's code. It uses
+ * no test library, because {@code ./coterie simulate} also runs it.
  */
 @NullMarked
 package coterie.replication.simulation;

@@ -11,9 +11,9 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Two-phase commit (Gray 1978), or three-phase commit (Skeen 1981). Each node holds one key, and n1
- * coordinates. A node that hears nothing more asks those in reach, and decides by their states if
- * it may.
+ * A simulation of two-phase commit (Gray 1978) or three-phase commit (Skeen 1981). Each node holds
+ * one key, and n1 coordinates. A node that times out queries the reachable nodes, and decides from
+ * their states if the protocol allows it.
  */
 final class ClassicCommit {
 

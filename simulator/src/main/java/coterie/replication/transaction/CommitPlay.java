@@ -8,8 +8,8 @@ import java.util.Locale;
 import java.util.stream.Stream;
 
 /**
- * One transaction over three nodes that n1 coordinates, told step by step and judged by the rule
- * <em>all or nothing</em>.
+ * Runs one transaction on three nodes with n1 as coordinator, records each step, and checks the
+ * <em>all or nothing</em> rule.
  */
 public final class CommitPlay {
 
@@ -20,7 +20,7 @@ public final class CommitPlay {
      */
     private static final int AFTER_THE_VOTES = -1;
 
-    /** How the nodes decide. */
+    /** The atomic commit protocol. */
     public enum Protocol {
         TWO_PHASE("2pc"),
         THREE_PHASE("3pc"),
@@ -38,7 +38,7 @@ public final class CommitPlay {
         }
     }
 
-    /** What befalls the coordinator. */
+    /** The failure that the coordinator suffers. */
     public enum Trouble {
         HEALTHY,
         COORDINATOR_DIES,
@@ -50,14 +50,14 @@ public final class CommitPlay {
         }
     }
 
-    /** How a part of the transaction stands in the end. */
+    /** The final state of one part of the transaction. */
     enum Fate {
         COMMITTED,
         ABORTED,
         BLOCKED
     }
 
-    /** What the rule says of all parts. */
+    /** The result of checking all parts against the rule. */
     enum Verdict {
         ALL("kept, all committed"),
         NOTHING("kept, all aborted"),

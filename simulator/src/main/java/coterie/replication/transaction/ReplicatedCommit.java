@@ -30,8 +30,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Coterie's own protocol on three whole nodes. The transcript is read off the states that they ask
- * each other to vote for.
+ * Runs Coterie's own commit protocol on three whole nodes. The transcript is derived from the
+ * states that they propose to each other.
  */
 final class ReplicatedCommit {
 

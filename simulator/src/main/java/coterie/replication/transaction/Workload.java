@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the clients of transactions do. A value is its writer's name and a number; a key without one
- * counts as 0.
+ * The workloads of simulated transaction clients. A value consists of its writer's name and a
+ * number, and an absent key counts as 0.
  */
 public enum Workload {
     /** Transfers between accounts, whose sum stays 0. An account that comes to 0 is deleted. */

@@ -33,11 +33,11 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One shard's disk in memory: what survives a crash. It can be told to be full, to fail a write, to
- * lose a record and to let one rot.
+ * One shard's durable state, in memory. Tests can fill it, fail a write, and remove or corrupt a
+ * record.
  *
- * <p>Beside what the engine has stored it keeps what a start must find, by a simple rule of its
- * own: the rows of every transaction and of every entry of the log, one after the other.
+ * <p>Besides the engine's data it keeps an independent model of what recovery must find: the rows
+ * of every transaction and log entry, applied in order.
  */
 public final class SimulatedDisk {
 

@@ -11,12 +11,12 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** The segments of a log in memory, whose syncs may fail or be cut short. */
+/** In-memory commit log segments, whose syncs can fail or be interrupted. */
 final class SimulatedLog implements Segments {
 
     private static final long SEGMENT_BYTES = 16 * Segment.PAGE_BYTES;
 
-    /** Hears of each entry that has reached the disk, whatever its writer was told. */
+    /** Receives each entry that has reached the disk, whatever outcome its writer was told. */
     interface Reader {
         void read(WrittenEntry entry) throws IOException;
     }

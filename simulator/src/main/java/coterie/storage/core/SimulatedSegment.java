@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** A segment of the commit log in memory, of which a crash may leave a part of what was written. */
+/** An in-memory segment of the commit log. A crash can leave a partial write in it. */
 final class SimulatedSegment implements Segment {
 
     private static final int SECTOR_BYTES = 512;

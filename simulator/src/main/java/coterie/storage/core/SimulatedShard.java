@@ -13,12 +13,12 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A storage engine in virtual time, on a {@link SimulatedDisk}: the very engine that runs on LMDB.
- * A sync takes its time, and a crash comes before it, after it or in its middle.
+ * Runs the production storage engine in virtual time on a {@link SimulatedDisk} instead of LMDB. A
+ * sync takes time, and a crash can occur before, during or after it.
  */
 public final class SimulatedShard implements Host {
 
-    /** Lets time pass. */
+    /** Runs a task after a delay in virtual time. */
     @FunctionalInterface
     public interface Delay {
 
@@ -27,7 +27,7 @@ public final class SimulatedShard implements Host {
     }
 
     /**
-     * What the shard lives in.
+     * The simulated environment of a shard.
      *
      * @param syncNanos how long the next sync takes
      */
@@ -199,7 +199,7 @@ public final class SimulatedShard implements Host {
         }
     }
 
-    /** A commit to the tables, which ends later, or now for whoever waits for it. */
+    /** A commit to the tables, which completes later, or immediately if a caller waits for it. */
     private final class Drain implements Commit {
 
         private final Work work;
@@ -292,7 +292,7 @@ public final class SimulatedShard implements Host {
         }
     }
 
-    /** Nobody reads what simulated shards have to say: their disks fail on purpose. */
+    /** A logger that discards everything, because simulated disks fail on purpose. */
     private enum Silence implements System.Logger {
         SILENCE;
 

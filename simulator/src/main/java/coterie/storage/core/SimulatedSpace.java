@@ -2,7 +2,7 @@ package coterie.storage.core;
 
 import java.io.IOException;
 
-/** What room a simulated disk has: plenty, none but the reserve, or not even that. */
+/** The free space of a simulated disk: plenty, only the reserve, or none. */
 final class SimulatedSpace implements Space {
 
     private static final long PLENTY_BYTES = 1L << 40;
@@ -12,7 +12,7 @@ final class SimulatedSpace implements Space {
     private boolean reserved;
     private boolean reserveIsLost;
 
-    /** The disk has no room. */
+    /** Thrown when the disk is full. */
     static final class FullException extends IOException {
         private static final long serialVersionUID = 1L;
 

@@ -15,7 +15,7 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Sorted tables in memory. Each transaction reaches the disk as a whole, or not at all. */
+/** In-memory sorted tables. Each transaction reaches the disk atomically. */
 final class SimulatedTables implements SortedTables {
 
     private static final long ROW_BYTES = 16;

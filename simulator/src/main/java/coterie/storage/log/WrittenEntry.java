@@ -5,10 +5,10 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An entry as it was written to a segment, for disks that are simulated.
+ * A commit log entry as it was written to a segment, for use by simulated disks.
  *
- * @param number of the entry
- * @param bytes what the log was asked to keep
+ * @param number the entry's number
+ * @param bytes its payload
  */
 public record WrittenEntry(long number, ByteBuffer bytes) {
 
