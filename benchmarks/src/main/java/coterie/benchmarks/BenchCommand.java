@@ -37,7 +37,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code ./coterie bench}. */
+/**
+ * The {@code ./coterie bench} command, which runs a load test and is the parent of the other
+ * benchmarks.
+ */
 @Command(
         name = "bench",
         subcommands = {

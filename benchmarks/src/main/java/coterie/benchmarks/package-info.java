@@ -1,7 +1,7 @@
 /**
- * Load from outside, micro-benchmarks and long simulations.
+ * Load tests, micro-benchmarks and the commands that run long simulations.
  *
- * <p>Nothing depends on it.
+ * <p>No other module depends on it.
  */
 @NullMarked
 package coterie.benchmarks;

@@ -1,7 +1,7 @@
 package coterie.benchmarks.charts;
 
 /**
- * What an axis shows. It reaches as far as the values do, rounded to its ticks.
+ * The label and spacing of a chart axis. Its range is that of the values, rounded to its ticks.
  *
  * @param label the quantity and its unit
  * @param spacing how values are laid out along it

@@ -7,13 +7,13 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Bars in groups, each with the spread of its runs, over a linear axis from 0, so that a bar twice
- * as long means twice as much. What was not measured shows as –.
+ * A grouped bar chart in which each bar shows the spread of its runs. The axis is linear and starts
+ * at 0, so bar lengths are proportional to values. A missing value is shown as –.
  *
- * @param title what is shown
+ * @param title the chart's title
  * @param y the quantity and its unit
- * @param x what the groups differ by
- * @param groups their labels, of at most two lines each
+ * @param x the variable that distinguishes the groups
+ * @param groups the group labels, of at most two lines each
  * @param bars at most {@value #MOST_BARS}, each with one reading for each group
  */
 public record BarChart(String title, String y, String x, List<String> groups, List<Bars> bars)

@@ -3,9 +3,9 @@ package coterie.benchmarks.charts;
 import java.util.List;
 
 /**
- * The bars of one colour, one for each group.
+ * One series of a bar chart: a bar of the same colour in each group.
  *
- * @param label what they show
+ * @param label the legend label
  * @param readings in the order of the groups; none below 0
  */
 public record Bars(String label, List<Reading> readings) {

@@ -5,7 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 
-/** A picture of figures. */
+/** A chart that can be rendered as SVG. */
 public sealed interface Chart permits LineChart, BarChart, SequenceChart {
 
     /** What is shown. */

@@ -5,8 +5,8 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /**
- * An SVG document while it is drawn: shapes by their places in pixels from the upper left corner,
- * their looks by classes of its style sheet.
+ * Builds an SVG document. Shapes are positioned in pixels from the upper left corner, and styled by
+ * the classes of its style sheet.
  */
 final class Drawing {
 
@@ -45,7 +45,7 @@ final class Drawing {
             </style>
             """;
 
-    /** Where a text stands to its place. */
+    /** The alignment of a text relative to its position. */
     enum Anchor {
         START,
         MIDDLE,

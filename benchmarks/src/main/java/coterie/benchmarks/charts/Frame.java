@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What lines and bars stand in: title, legend and the axis at the left. The legend takes as many
- * rows as it needs, the left axis as much room as its numbers do, and the plot has what remains.
+ * The layout that line and bar charts share: title, legend and y axis. The legend and the axis
+ * labels take the space that they need, and the plot gets the rest.
  */
 final class Frame {
     private static final int WIDTH = 800;
@@ -32,7 +32,7 @@ final class Frame {
      */
     record Entry(int colour, Swatch kind, String label) {}
 
-    /** What stands beside a label in the legend. */
+    /** The symbol beside a label in the legend. */
     enum Swatch {
         LINE,
         DASHED,

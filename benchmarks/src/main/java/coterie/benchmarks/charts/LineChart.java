@@ -8,13 +8,13 @@ import java.util.stream.DoubleStream;
 import java.util.stream.Stream;
 
 /**
- * Lines over an axis, each point with the spread of its runs.
+ * A line chart in which each point shows the spread of its runs.
  *
- * @param title what is shown
- * @param x the lower axis
- * @param y the left axis
- * @param series at most {@value #MOST_SOLID} that are not dashed; the first is not
- * @param marks places on the lower axis, within the reach of the points or beyond
+ * @param title the chart's title
+ * @param x the horizontal axis
+ * @param y the vertical axis
+ * @param series at most {@value #MOST_SOLID} solid ones; the first must be solid
+ * @param marks markers on the x axis, within or beyond the range of the points
  */
 public record LineChart(String title, Axis x, Axis y, List<Series> series, List<Mark> marks)
         implements Chart {

@@ -1,10 +1,9 @@
 package coterie.benchmarks.charts;
 
 /**
- * A place on the lower axis that deserves notice: a dashed line from top to bottom, as where an
- * overload begins.
+ * A labelled vertical dashed line that marks an x value, such as the start of an overload.
  *
- * @param x where
- * @param label what it is
+ * @param x its position
+ * @param label its text
  */
 public record Mark(double x, String label) {}

@@ -1,10 +1,10 @@
 package coterie.benchmarks.charts;
 
 /**
- * Of a line.
+ * A point of a line chart.
  *
  * @param x finite
- * @param y what was measured there
+ * @param y the value measured at x
  */
 public record Point(double x, Reading y) {
 

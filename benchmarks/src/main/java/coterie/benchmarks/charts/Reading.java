@@ -1,12 +1,12 @@
 package coterie.benchmarks.charts;
 
 /**
- * A figure, and how far the runs lie apart that it is the median of. What was not measured is NaN:
- * it leaves a gap. So does, on a logarithmic axis, a value that is not above 0.
+ * A measured value with the range of the runs of which it is the median. A missing value is NaN and
+ * leaves a gap in a chart. So does a value that is not positive on a logarithmic axis.
  *
- * @param value as a rule the median
- * @param low the least of the runs; NaN, or the value itself, where no spread is to be shown
- * @param high the greatest of the runs; likewise
+ * @param value usually the median
+ * @param low the minimum of the runs; NaN, or the value itself, to show no spread
+ * @param high the maximum of the runs; likewise
  */
 public record Reading(double value, double low, double high) {
 

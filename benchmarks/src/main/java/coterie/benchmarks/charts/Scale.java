@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Where values stand along an axis, and which of them are written beside it. Ticks are 1, 2 or 5
- * times a power of ten apart, or, on a logarithmic axis, are such numbers themselves.
+ * Maps values to positions on an axis, and chooses its ticks. Ticks are 1, 2 or 5 times a power of
+ * ten apart or, on a logarithmic axis, are such numbers themselves.
  */
 final class Scale {
 

@@ -6,7 +6,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A play as lanes and arrows, with the words of each step beside them. */
+/** A sequence diagram of a {@link Play}, with the text of each step beside its lanes and arrows. */
 public record SequenceChart(Play play) implements Chart {
     private static final int TIME_COLUMNS = 11;
     private static final int LANE_COLUMNS = 6;

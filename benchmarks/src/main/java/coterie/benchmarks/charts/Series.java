@@ -3,12 +3,12 @@ package coterie.benchmarks.charts;
 import java.util.List;
 
 /**
- * A line of a chart.
+ * One line of a line chart.
  *
- * @param label what it shows
+ * @param label the legend label
  * @param points in the order in which they are joined
- * @param isDashed whether it is drawn dashed, without marks, and in the colour of the last line
- *     before it that is not: what was predicted, beside what was measured
+ * @param isDashed whether it is drawn dashed, without point markers, and in the colour of the
+ *     preceding solid line; used to show a prediction beside a measurement
  */
 public record Series(String label, List<Point> points, boolean isDashed) {
 

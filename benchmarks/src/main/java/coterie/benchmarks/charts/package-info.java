@@ -1,18 +1,19 @@
 /**
- * Charts of what was measured, as SVG: lines over a linear or logarithmic axis, and bars in groups.
- * The same figures always make the same file, on every machine: no clock, no font of the machine
- * and no window system takes part, so a chart's difference in version control is a difference of
- * figures.
+ * SVG charts of benchmark results: line charts with linear or logarithmic axes, and grouped bar
+ * charts. The same data produces the same file on every machine, because no clock, system font or
+ * window system is used. A chart therefore changes in version control only if its data does.
  *
- * <p>Written here rather than taken from a library, since those at hand draw with the machine's own
- * fonts, as outlines: ten times the bytes, other ones on each machine, and none at all on a server
- * without fonts. A chart brings its own background, light or dark as its reader prefers.
+ * <p>No library is used because the available ones draw the system's fonts as outlines. That makes
+ * files ten times as large and different on each machine, and fails on a server without fonts. Each
+ * chart has its own background, light or dark according to the reader's preference.
  *
  * <p>Read {@link coterie.benchmarks.charts.LineChart} and {@link
- * coterie.benchmarks.charts.BarChart} first, then {@code Scale}, which knows where a value stands,
- * {@code Frame} and {@code Drawing}.
+ * coterie.benchmarks.charts.BarChart} first, then {@link coterie.benchmarks.charts.Scale}, which
+ * maps values to positions, {@link coterie.benchmarks.charts.Frame} and {@link
+ * coterie.benchmarks.charts.Drawing}.
  *
- * <p>It knows nothing of what is measured, nor of files other than the one that it writes.
+ * <p>This package knows nothing about what is measured, or about any file but the one that it
+ * writes.
  */
 @NullMarked
 package coterie.benchmarks.charts;

@@ -5,7 +5,7 @@ import coterie.benchmarks.growth.Point.Nodes;
 import java.util.List;
 import java.util.Locale;
 
-/** What grows, while all else stays as it is. */
+/** The variable that a growth benchmark increases while everything else stays fixed. */
 enum Axis {
     /** Of 100 bytes each. */
     KEYS("keys", 100_000) {

@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Measures axis after axis: loads all of an axis's points, then goes through them as often as asked
- * for, so that whatever else the machine does meets all of them alike. All nodes of an axis stand
- * while it is measured; those that are not asked have next to nothing to do.
+ * Measures request costs along one {@link Axis} after another. It loads all points of an axis and
+ * then measures them in interleaved runs, so that background load affects them equally. All nodes
+ * of an axis run throughout its measurement; those that receive no requests are almost idle.
  */
 final class Growth {
     /** Nodes that have just been started compile what they do, which takes half of their time. */
@@ -26,9 +26,9 @@ final class Growth {
     private final Progress progress;
 
     /**
-     * How much is measured.
+     * The number, concurrency and duration of the runs.
      *
-     * @param runs of each point and request
+     * @param runs for each point and request type
      * @param clients for each three nodes, each with one request in flight
      * @param warmup before each run
      * @param measured how long each run is measured
@@ -36,10 +36,10 @@ final class Growth {
     record Extent(int runs, int clients, Duration warmup, Duration measured) {}
 
     /**
-     * What is measured at once.
+     * One request type, measured at one point.
      *
-     * @param point where
-     * @param request what is asked there
+     * @param point the cluster and its contents
+     * @param request the request type
      */
     record Case(Point point, Request request) {}
 

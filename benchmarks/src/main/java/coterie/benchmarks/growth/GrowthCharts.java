@@ -9,7 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The costs as charts, one for each axis, on which equal distances are equal ratios. */
+/** Draws the growth results as one logarithmic chart for each {@link Axis}. */
 final class GrowthCharts {
 
     private GrowthCharts() {}

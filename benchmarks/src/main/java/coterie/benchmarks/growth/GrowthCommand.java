@@ -17,7 +17,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code ./coterie bench growth}. */
+/**
+ * The {@code ./coterie bench growth} command, which measures request costs as data and cluster
+ * grow.
+ */
 @Command(
         name = "growth",
         mixinStandardHelpOptions = true,

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 
-/** The costs as tables, one for each axis. */
+/** Prints the growth results as one table for each {@link Axis}. */
 final class GrowthTable {
 
     private final Map<Case, Runs<RunResult>> costs;

@@ -11,10 +11,9 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of a bucket, and what clients do with them: load them, then read any or write those of
- * their own. Each client writes other keys than all others, and knows of them what it was told when
- * it wrote them last and nothing else; so a write replaces one sibling, and the number of siblings
- * stays as it was loaded.
+ * The keys of one bucket, and the workloads that load, read and write them. Clients read any key
+ * but write disjoint sets of keys. A client writes with only the context that its own last write
+ * returned, so each write replaces one sibling and the number of siblings stays as loaded.
  */
 final class Keyspace {
     /**

@@ -23,8 +23,8 @@ import java.util.SplittableRandom;
 import java.util.function.Supplier;
 
 /**
- * A cluster that holds the contents of some points. Many clients load it while it syncs only
- * periodically. It is then restarted with the default durability, to be measured.
+ * A cluster that is preloaded with the data of some {@link Point}s. Many clients load it while it
+ * syncs only periodically. It is then restarted with the default durability, to be measured.
  */
 final class LoadedCluster implements AutoCloseable {
     /** Progress is shown every five seconds. */

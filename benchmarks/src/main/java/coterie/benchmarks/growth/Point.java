@@ -5,11 +5,11 @@ import coterie.ring.Partitioner;
 import java.util.Locale;
 
 /**
- * One place on an axis.
+ * One value of an {@link Axis}, with the cluster and the data that are measured for it.
  *
- * @param value how far it has grown
- * @param nodes that are asked
- * @param contents that they hold
+ * @param value the value of the growing variable
+ * @param nodes the cluster's size
+ * @param contents the stored data
  */
 record Point(Axis axis, int value, Nodes nodes, Contents contents) {
     private static final int MAX_NODES = 16;
@@ -17,9 +17,9 @@ record Point(Axis axis, int value, Nodes nodes, Contents contents) {
     private static final int MAX_VALUE_BYTES = 1 << 20;
 
     /**
-     * A cluster.
+     * The size of a cluster.
      *
-     * @param partitions into which its ring is cut
+     * @param partitions the number of partitions in its ring
      */
     record Nodes(int count, int partitions) {
         static final Nodes THREE = new Nodes(3, 64);
@@ -35,7 +35,7 @@ record Point(Axis axis, int value, Nodes nodes, Contents contents) {
     }
 
     /**
-     * What is in a bucket.
+     * The size of the data in a bucket.
      *
      * @param siblings of each key
      * @param valueBytes length of each sibling

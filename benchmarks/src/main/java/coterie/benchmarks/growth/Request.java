@@ -3,7 +3,7 @@ package coterie.benchmarks.growth;
 import coterie.benchmarks.load.Operation;
 import coterie.benchmarks.load.Quorums;
 
-/** What is asked of a cluster; N is 3. */
+/** The request types that the growth benchmark measures, all with N = 3. */
 enum Request {
     READ_ONE("read, R = 1", Operation.Kind.READ, Quorums.Setting.r, 1),
     READ_QUORUM("read, R = 2", Operation.Kind.READ, Quorums.Setting.r, 2),

@@ -1,14 +1,14 @@
 /**
- * What a request costs as things grow, {@code ./coterie bench growth}: the number of keys, of
- * siblings, the length of values, the number of nodes and of partitions.
+ * The {@code ./coterie bench growth} benchmark: the cost of a request as the number of keys,
+ * siblings, nodes or partitions, or the value size, grows.
  *
  * <p>Read {@link coterie.benchmarks.growth.Axis} and {@link coterie.benchmarks.growth.Point} first,
- * then {@link coterie.benchmarks.growth.Keyspace} for what is stored and asked, {@link
- * coterie.benchmarks.growth.LoadedCluster} for what is asked, and {@link
- * coterie.benchmarks.growth.Growth} for how often.
+ * then {@link coterie.benchmarks.growth.Keyspace} for the data and workloads, {@link
+ * coterie.benchmarks.growth.LoadedCluster} for the cluster under test, and {@link
+ * coterie.benchmarks.growth.Growth} for the order of the runs.
  *
- * <p>It must not know how a node works: it starts some, asks them over HTTP as {@link
- * coterie.benchmarks.load.Generator} does, and looks at the processor time that they took.
+ * <p>This package must not depend on a node's internals. It starts nodes, sends them HTTP requests
+ * with {@link coterie.benchmarks.load.Generator}, and reads their CPU time.
  */
 @NullMarked
 package coterie.benchmarks.growth;

@@ -15,8 +15,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * All that a figure needs beside it, if it is to mean anything later: the machine, the build and
- * the command.
+ * Describes the machine, build and command of a benchmark, so that its results can be interpreted
+ * later.
  */
 final class Circumstances {
 

@@ -6,7 +6,7 @@ import java.io.PrintWriter;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
-/** Progress messages, each flushed at once. */
+/** Prints progress messages, and flushes each at once. */
 public final class Progress {
     private final PrintWriter out;
 

@@ -18,7 +18,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Where a benchmark's tables go. */
+/** The command-line options that say where a benchmark writes its tables. */
 public final class TableOptions {
     @Spec(Spec.Target.MIXEE)
     private @Nullable CommandSpec spec;

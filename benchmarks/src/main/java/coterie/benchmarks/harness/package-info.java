@@ -1,8 +1,9 @@
 /**
- * What all benchmarks share: {@code BenchmarkCommand} and its options, {@code Runs} for medians and
- * spreads, {@code Table} for output, and temporary directories and ports.
+ * Code that all benchmarks share: {@link coterie.benchmarks.harness.BenchmarkCommand} and its
+ * options, {@link coterie.benchmarks.harness.Runs} for medians and spreads, {@link
+ * coterie.benchmarks.harness.Table} for output, and temporary directories and ports.
  *
- * <p>It must not know any benchmark.
+ * <p>This package must not depend on any benchmark.
  */
 @NullMarked
 package coterie.benchmarks.harness;

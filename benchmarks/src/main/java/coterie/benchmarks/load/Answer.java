@@ -3,12 +3,13 @@ package coterie.benchmarks.load;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a server answered.
+ * The parts of a server's response that the load generator uses.
  *
  * @param status the HTTP status
  * @param bodyBytes length of the body
- * @param context the causal context, where the answer bore one
- * @param problemCode the code of the problem document, for a status from 400 that bore one
+ * @param context the causal context, if the response had one
+ * @param problemCode the code of the problem document, if the status is 400 or higher and there was
+ *     one
  */
 public record Answer(
         int status, long bodyBytes, @Nullable String context, @Nullable String problemCode) {

@@ -3,11 +3,11 @@ package coterie.benchmarks.load;
 import java.util.function.LongConsumer;
 
 /**
- * When the requests of one loop are meant to start. Times are those of {@link System#nanoTime}.
+ * The intended start times of the requests of one {@link ClientLoop}, in {@link System#nanoTime}.
  *
- * <p>Latency counts from that intended start, not from the moment at which a client got round to
- * sending: a server that stalls for a second delays every request that was due in that second, and
- * a generator that politely waits would omit them all (Tene's "coordinated omission").
+ * <p>Latency is measured from the intended start, not from the actual send. A server that stalls
+ * for a second delays every request that was due in that second, and a generator that waited for it
+ * would omit them all (Tene's "coordinated omission").
  */
 sealed interface Arrivals {
 
@@ -23,7 +23,7 @@ sealed interface Arrivals {
     /** Tells of each request that was due before {@code nanos} and has not been sent. */
     default void giveUpBefore(long nanos, LongConsumer givenUp) {}
 
-    /** Every client sends its next request as soon as it has the answer to its last one. */
+    /** Each client sends its next request as soon as it has the response to its last one. */
     record ClosedLoop() implements Arrivals {
         @Override
         public long nextNanos(long now) {
@@ -34,7 +34,7 @@ sealed interface Arrivals {
         public void taken() {}
     }
 
-    /** Requests at equal distances, whatever the answers do, at one rate after the other. */
+    /** Evenly spaced requests, independent of the responses, at each rate of a profile in turn. */
     final class FixedRate implements Arrivals {
         private static final double NANOS_PER_SECOND = 1e9;
 

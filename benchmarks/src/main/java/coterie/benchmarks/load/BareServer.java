@@ -10,9 +10,8 @@ import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The least that an HTTP server on Vert.x can do, to compare a node with: it answers every request
- * with the same bytes. It runs in a process of its own, since its processor time could not be told
- * from the generator's otherwise.
+ * A minimal Vert.x HTTP server that returns the same bytes for every request, as a baseline for a
+ * node. It runs in its own process so that its CPU time can be told from the generator's.
  */
 final class BareServer extends VerticleBase {
     /** What it prints before the port once it serves. */

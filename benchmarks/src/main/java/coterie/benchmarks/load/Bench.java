@@ -7,15 +7,15 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Loads the keys and runs every trial of a comparison several times, interleaved: one run of each,
- * then the next of each, so that whatever else the machine does meets all of them alike.
+ * Loads the keys and runs each trial of a comparison several times. The runs are interleaved, so
+ * that background load affects all trials equally.
  */
 public final class Bench {
 
     /**
-     * A variant against servers.
+     * A load variant and the servers that it runs against.
      *
-     * @param contexts what its clients know of the values there
+     * @param contexts the causal contexts that its clients hold for those servers
      */
     public record Trial(Variant variant, Subject subject, Contexts contexts) {}
 

@@ -10,15 +10,16 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client: a request in flight at the most, over a connection to each endpoint that it talks to.
+ * One client of the load generator. It has at most one request in flight, and one connection to
+ * each endpoint that it uses.
  */
 final class Client {
 
     /**
-     * Where requests go, and how they look there.
+     * The destinations of requests, and their encoding.
      *
      * @param endpoints the nodes
-     * @param conversations begins one for each new connection
+     * @param conversations creates the protocol state of each new connection
      */
     record Targets(
             List<Endpoint> endpoints,

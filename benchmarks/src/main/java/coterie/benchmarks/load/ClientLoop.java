@@ -14,8 +14,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves many clients from one thread: hands each request that is due to an idle client, and waits
- * for answers.
+ * An event loop that drives many {@link Client}s from one thread. It assigns each due request to an
+ * idle client and waits for responses.
  */
 final class ClientLoop implements Callable<Tallies> {
     /*

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine.Option;
 
-/** The options that say what is measured. */
+/** The command-line options that select the cluster under test. */
 public final class ClusterOptions {
     /** Where {@code ./coterie dev} has its first node. */
     public static final int FIRST_PORT = 8101;

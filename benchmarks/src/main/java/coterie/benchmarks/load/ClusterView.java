@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 
-/** What the cluster tells about itself over HTTP, as far as the benchmark asks. */
+/** Queries the cluster under test over HTTP for the information that benchmarks need. */
 public final class ClusterView implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
     private static final int HUNDRED = 100;

@@ -7,9 +7,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Has a cluster mend something while it is under load, and watches how long that goes on. It looks
- * equally often whether or not there is anything to see, so that its questions weigh on all runs
- * alike.
+ * Triggers repair work in a cluster under load, and observes how long it lasts. It polls at the
+ * same rate whether or not there is any work, so that polling affects all runs equally.
  */
 final class Conductor {
     private static final long BETWEEN_LOOKS_MILLIS = 100;
@@ -66,11 +65,11 @@ final class Conductor {
     }
 
     /**
-     * What was seen of the work within a window.
+     * The repair work observed in one measurement window.
      *
-     * @param share the share of the window in which it went on
-     * @param hints delivered meanwhile
-     * @param rounds of anti-entropy, of all nodes together, that began meanwhile
+     * @param share the fraction of the window in which work was in progress
+     * @param hints the hints delivered in the window
+     * @param rounds the anti-entropy rounds that started in the window, on all nodes together
      */
     record Seen(double share, long hints, int rounds) {}
 

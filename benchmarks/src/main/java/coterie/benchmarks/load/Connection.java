@@ -12,8 +12,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's keep-alive connection to one endpoint, opened with the first request and again after
- * it was closed, with one request in flight at the most. It belongs to the thread of its selector.
+ * A client's keep-alive connection to one endpoint, with at most one request in flight. It opens on
+ * the first request and reopens after a close. It is confined to its selector's thread.
  */
 final class Connection {
     private final Endpoint endpoint;

@@ -5,10 +5,7 @@ import java.util.List;
 import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The causal contexts that the clients hold. They outlive a run, since the values in the cluster
- * do.
- */
+/** The causal contexts of all clients. They outlive a run, because the values in the cluster do. */
 public final class Contexts {
     private final int perClient;
     private final @Nullable String[] byKey;

@@ -6,11 +6,11 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Reads the processor time that processes of this machine have used, user and kernel together; its
- * resolution is that of the kernel's accounts, 10 ms.
+ * Reads the user and kernel CPU time of local processes, at the kernel's accounting resolution of
+ * 10 ms.
  *
- * @param pids the processes' ids; none where they are not known or run elsewhere
- * @param uncounted the part of their time so far that does not count
+ * @param pids the process ids; empty if they are unknown or the processes are remote
+ * @param uncounted the CPU time so far that is to be excluded
  */
 public record CpuTime(List<Long> pids, Supplier<Duration> uncounted) {
 

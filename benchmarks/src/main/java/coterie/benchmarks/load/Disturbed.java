@@ -11,13 +11,13 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 
 /**
- * What was measured while a cluster mended something, each run between two quiet ones.
+ * The results of load runs during repair, each between two baseline runs without repair.
  *
- * @param runs in the order in which they ran: quiet ones at both ends and between any two others
+ * @param runs in execution order, with baseline runs at both ends and between any two others
  */
 record Disturbed(List<Run> runs) {
 
-    /** A run, and what was seen of the work. */
+    /** A run and the repair work observed during it. */
     record Run(RepairWork work, RunResult result, Conductor.Seen seen) {}
 
     private Runs<Run> of(RepairWork work) {

@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.SplittableRandom;
 import java.util.function.IntFunction;
 
-/** The generator of load for other benchmarks, whose clients do what those tell them. */
+/** A load generator for other benchmarks, which supply each client's {@link Workload}. */
 public final class Generator {
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 
@@ -23,10 +23,10 @@ public final class Generator {
     }
 
     /**
-     * What the requests of all clients have in common.
+     * The settings that the requests of all clients share.
      *
      * @param valueBytes length of the values written
-     * @param clients how many, each with one request in flight
+     * @param clients the number of clients, each with one request in flight
      */
     public record Requests(String bucket, Quorums quorums, int valueBytes, int clients) {}
 

@@ -2,7 +2,7 @@ package coterie.benchmarks.load;
 
 import org.jspecify.annotations.Nullable;
 
-/** The causal contexts that a client writes with. */
+/** The causal contexts that a client sends with its writes. */
 interface HeldContexts {
 
     /** The one of the key of the given index; null if none is known. */

@@ -3,7 +3,7 @@ package coterie.benchmarks.load;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** A connection to Coterie. */
+/** Encodes requests and parses responses on one HTTP connection to Coterie. */
 final class HttpConversation implements Protocol.Conversation {
     private final RequestEncoder encoder;
     private final ResponseParser parser = new ResponseParser();

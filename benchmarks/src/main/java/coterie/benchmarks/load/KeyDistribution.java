@@ -9,7 +9,7 @@ public interface KeyDistribution {
     /** The index of a key. */
     int next(RandomGenerator random);
 
-    /** The names that the command line knows. */
+    /** The distributions that the command line accepts. */
     enum Name {
         /** A few keys are asked for very often. */
         zipfian,

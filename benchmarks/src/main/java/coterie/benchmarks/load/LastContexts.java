@@ -5,9 +5,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last causal context that a client holds of each key, bounded in number: the key that was not
- * used for longest is forgotten first, and falls back to the context that loading the keys left
- * behind.
+ * A bounded LRU cache of a client's latest causal context for each key. An evicted key falls back
+ * to the context that the load phase returned.
  */
 final class LastContexts implements HeldContexts {
     private static final float LOAD_FACTOR = 0.75f;

@@ -13,7 +13,10 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 
-/** Runs the clients of one variant against one subject, in as many threads as the plan has. */
+/**
+ * One run of a {@link Variant} against a {@link Subject}, on the number of threads that the {@link
+ * Plan} gives.
+ */
 final class LoadRun {
     private static final double NANOS_PER_MICRO = 1e3;
     private static final double NANOS_PER_SECOND = 1e9;
@@ -22,7 +25,7 @@ final class LoadRun {
     /** Thousands of clients are made before the first request is due. */
     private static final long LEAD_NANOS = 1_000_000_000;
 
-    /** The times between which a run is measured, and the processor time used between them. */
+    /** The CPU time that the servers and the generator used in the measurement window. */
     private record Measured(Optional<Duration> servers, Optional<Duration> generator) {}
 
     private final Plan plan;

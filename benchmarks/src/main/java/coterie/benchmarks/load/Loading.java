@@ -9,13 +9,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives every key a value before anything is measured. The clients share it, and each takes the
- * next key.
+ * The workload that writes every key before measurement starts. All clients share it, and each
+ * takes the next key.
  *
- * <p>A key that already holds one value of the right length is left as it is, and any other is
- * written with the context that was read: so loading twice changes nothing, and what an earlier run
- * left in siblings is brought together. {@link #ofSiblings} instead writes every key blindly, once
- * for each sibling.
+ * <p>A key that already has one value of the right length is skipped. Any other key is written with
+ * the context that was read, so loading is idempotent and resolves siblings left by an earlier run.
+ * {@link #ofSiblings} instead writes every key blindly, once for each sibling.
  */
 public final class Loading {
     /** How often a key is tried before it is given up. */

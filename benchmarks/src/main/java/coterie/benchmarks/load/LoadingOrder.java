@@ -5,10 +5,9 @@ import java.util.Arrays;
 import java.util.stream.IntStream;
 
 /**
- * The order in which a bucket's keys are loaded: partition after partition, a few at a time, and in
- * each by hash, as nodes keep them. So the pages that are written together lie together, which
- * spares the disk where millions of keys are loaded. It is what a client may know: the hash is
- * published.
+ * The order in which a bucket's keys are preloaded: a few partitions at a time, and by hash within
+ * each partition, as nodes store them. Pages that are written together are then adjacent, which
+ * reduces disk I/O for millions of keys. It uses only the published hash function.
  */
 public final class LoadingOrder {
     /** So many partitions are loaded at the same time, that every shard has work. */

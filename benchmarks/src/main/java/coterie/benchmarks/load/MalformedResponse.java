@@ -2,7 +2,10 @@ package coterie.benchmarks.load;
 
 import java.io.IOException;
 
-/** A server sent what is not an HTTP/1.1 response; the connection is of no further use. */
+/**
+ * Thrown when a server sends something that is not an HTTP/1.1 response. The connection is then
+ * unusable.
+ */
 final class MalformedResponse extends IOException {
     private static final long serialVersionUID = 1L;
 

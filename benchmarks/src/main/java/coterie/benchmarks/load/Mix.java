@@ -3,8 +3,8 @@ package coterie.benchmarks.load;
 import java.util.random.RandomGenerator;
 
 /**
- * Which share of the operations reads, after the core workloads of YCSB (Cooper et al.,
- * "Benchmarking Cloud Serving Systems with YCSB", SoCC 2010) and two more.
+ * The ratio of reads to writes: the core workloads of YCSB (Cooper et al., "Benchmarking Cloud
+ * Serving Systems with YCSB", SoCC 2010) and two more.
  */
 public enum Mix {
     /** Update heavy: half reads, half writes. */

@@ -4,8 +4,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes drawn at random without end, each write with the last context that the client
- * holds of its key.
+ * An endless random mix of reads and writes. Each write carries the client's latest context for its
+ * key.
  */
 final class MixedWorkload implements Workload {
     private final Mix mix;

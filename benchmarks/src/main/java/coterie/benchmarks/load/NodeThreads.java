@@ -8,10 +8,10 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Event loops and storage threads of the nodes in a process, as Linux shows them; none on other
- * systems. The collector and the compiler work for all nodes, and are not among them.
+ * The event-loop and storage threads of the nodes in a process, as Linux reports them; empty on
+ * other systems. Garbage collector and JIT compiler threads serve all nodes and are excluded.
  *
- * @param tasks their folders under {@code /proc}
+ * @param tasks the threads' directories under {@code /proc}
  */
 record NodeThreads(List<Path> tasks) {
     static final NodeThreads NONE = new NodeThreads(List.of());

@@ -3,16 +3,16 @@ package coterie.benchmarks.load;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request that a client makes.
+ * One read or write by a client.
  *
  * @param kind whether it reads or writes
  * @param key index of the key, from 0
- * @param context the causal context that a write carries; null for a read, and for a write to a key
- *     of which its client holds none
+ * @param context the causal context of a write; null for a read, and if the client has none for the
+ *     key
  */
 public record Operation(Kind kind, int key, @Nullable String context) {
 
-    /** What is asked for. */
+    /** The type of an operation. */
     public enum Kind {
         /** A GET. */
         READ,

@@ -4,10 +4,10 @@ import java.util.List;
 import org.HdrHistogram.Histogram;
 
 /**
- * A column of latencies in a report.
+ * A latency percentile that reports show as a column.
  *
  * @param name its heading
- * @param percent 0 to 100, the greatest latency of all at 100
+ * @param percent 0 to 100, where 100 is the maximum
  */
 public record Percentile(String name, double percent) {
     private static final double NANOS_PER_MICRO = 1e3;

@@ -4,19 +4,19 @@ import coterie.ring.Key;
 import java.time.Duration;
 
 /**
- * What all runs have in common.
+ * The settings that all runs of a load test share.
  *
- * @param bucket where the keys lie
- * @param keys how many
+ * @param bucket the bucket of the keys
+ * @param keys the number of keys
  * @param valueBytes length of the values written
- * @param warmup how long each run goes on before it is measured
- * @param measured how long it is measured
+ * @param warmup the unmeasured time at the start of each run
+ * @param measured the measured time of each run
  * @param runs how often each variant is run
- * @param patience how long a client waits for an answer
- * @param threads of the generator
+ * @param patience the client's response timeout
+ * @param threads the number of generator threads
  * @param sharedContexts whether the clients share the last context of every key
- * @param contextsPerClient how many contexts each holds at most that shares none
- * @param seed of all that is drawn
+ * @param contextsPerClient the maximum number of contexts per client, if they are not shared
+ * @param seed the seed of all random choices
  */
 public record Plan(
         String bucket,

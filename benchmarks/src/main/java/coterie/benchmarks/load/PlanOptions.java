@@ -4,7 +4,10 @@ import coterie.benchmarks.harness.BenchmarkCommand;
 import java.time.Duration;
 import picocli.CommandLine.Option;
 
-/** The options that say how long, how often and on what is measured. */
+/**
+ * The command-line options that make a {@link Plan}: the duration and number of runs, and their
+ * data.
+ */
 public final class PlanOptions {
 
     @Option(

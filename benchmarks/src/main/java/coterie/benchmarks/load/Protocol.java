@@ -7,8 +7,8 @@ import java.nio.channels.SocketChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a server speaks. All are asked by the same loop, so that no comparison is one of their
- * client libraries.
+ * The wire protocol of a store under test. All stores are driven by the same client loop, so that a
+ * comparison does not measure their client libraries.
  */
 public interface Protocol {
     /** Coterie's. */
@@ -19,7 +19,7 @@ public interface Protocol {
     /** What is said on a new connection. */
     Conversation begin(Endpoint endpoint, String bucket, Quorums quorums, Values values);
 
-    /** The requests and answers of one connection, one at a time. */
+    /** Encodes the requests and parses the responses of one connection, one at a time. */
     interface Conversation {
         /**
          * Begins to connect, and leaves the channel non-blocking; returns whether it is connected

@@ -5,10 +5,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The consistency that each request asks for: values of {@code Coterie-} headers by setting. What
- * is left out takes the bucket's default.
+ * The consistency settings of each request, as values of {@code Coterie-} headers. An omitted
+ * setting takes the bucket's default.
  *
- * @param isStrong whether requests go to strong keys, which take no setting but the time-out
+ * @param isStrong whether requests go to strong keys, which accept no setting but the timeout
  */
 public record Quorums(Map<Setting, String> values, boolean isStrong) {
 

@@ -4,11 +4,11 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * An open load whose rate changes: so many requests a second for so long, then so many.
+ * An open-loop load as a sequence of request rates, each with a duration.
  *
  * @param steps at least one, in order
- * @param lateness how late a request may be sent for want of an idle client; one that could not be
- *     sent by then never is, and counts as a failure at the time it was due
+ * @param lateness how long a request may wait for an idle client; after that it is dropped, and
+ *     counts as a failure at the time when it was due
  */
 public record RateProfile(List<Step> steps, Duration lateness) {
 

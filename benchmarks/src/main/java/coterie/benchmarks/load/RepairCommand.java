@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code ./coterie bench repair}. */
+/** The {@code ./coterie bench repair} command, which measures how repair affects clients. */
 @Command(
         name = "repair",
         mixinStandardHelpOptions = true,

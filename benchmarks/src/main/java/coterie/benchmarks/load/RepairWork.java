@@ -1,6 +1,6 @@
 package coterie.benchmarks.load;
 
-/** What a cluster may have to mend while clients are served. */
+/** The kinds of repair that a cluster may run while it serves clients. */
 enum RepairWork {
     /** Nothing. */
     QUIET("quiet"),

@@ -5,10 +5,10 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Writes the bytes of requests to one endpoint. All but key, context and value is encoded
- * beforehand.
+ * Encodes HTTP requests to one endpoint. Everything but the key, context and value is encoded in
+ * advance.
  *
- * <p>Used by one thread at a time.
+ * <p>Not thread-safe.
  */
 final class RequestEncoder {
     /**

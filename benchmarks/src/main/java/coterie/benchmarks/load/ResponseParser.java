@@ -5,13 +5,12 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one HTTP/1.1 response after another from bytes that arrive in pieces of any size, and keeps
- * of each only what the benchmark asks about: status, length, causal context, and the problem's
- * code.
+ * An incremental parser of consecutive HTTP/1.1 responses. It keeps only the status, body length,
+ * causal context and problem code.
  *
- * <p>The generator shares the cores with the servers that it measures, so what it spends per
- * response is kept small: bodies are skipped, not copied (but for the first bytes of an error), and
- * header names are compared in place.
+ * <p>The generator shares its cores with the servers under test, so the cost per response is kept
+ * low. Bodies are skipped without copying, except for the first bytes of an error, and header names
+ * are compared in place.
  */
 final class ResponseParser {
     /** The longest status line, header or chunk size that is read, in bytes. */

@@ -1,15 +1,15 @@
 package coterie.benchmarks.load;
 
 /**
- * What one run measured.
+ * The result of one load run.
  *
- * @param variant the name of what was run
+ * @param variant the variant's name
  * @param run its number, from 1
  * @param seconds length of the measured window
  * @param tally counts and latencies
- * @param serverMicros processor time of all servers per successful operation, in microseconds, or
- *     NaN if it is unknown
- * @param generatorMicros that of the generator
+ * @param serverMicros the CPU time of all servers per successful operation, in microseconds, or NaN
+ *     if unknown
+ * @param generatorMicros the same for the generator
  */
 public record RunResult(
         String variant,

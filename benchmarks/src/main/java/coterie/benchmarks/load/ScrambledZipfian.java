@@ -3,8 +3,8 @@ package coterie.benchmarks.load;
 import java.util.random.RandomGenerator;
 
 /**
- * YCSB's scrambled zipfian distribution: a few keys are asked for very often, and hashing spreads
- * them over the whole range, so that neighbours in it are not alike in popularity.
+ * YCSB's scrambled zipfian distribution. A few keys are very popular, and hashing spreads them over
+ * the whole key range, so adjacent keys differ in popularity.
  */
 final class ScrambledZipfian implements KeyDistribution {
     /*

@@ -3,11 +3,11 @@ package coterie.benchmarks.load;
 import java.util.List;
 
 /**
- * The servers that are measured.
+ * The servers under test.
  *
  * @param endpoints at least one
  * @param routing how requests are spread over them
- * @param processes theirs, for the processor time
+ * @param processes reads their CPU time
  */
 public record Subject(
         List<Endpoint> endpoints, Routing routing, CpuTime processes, Protocol protocol) {

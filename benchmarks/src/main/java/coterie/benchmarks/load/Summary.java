@@ -9,7 +9,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import org.HdrHistogram.Histogram;
 
-/** The runs of one variant under load. */
+/** The results of all runs of one {@link Variant}. */
 public final class Summary extends Runs<RunResult> {
     private final String name;
     private final double offered;

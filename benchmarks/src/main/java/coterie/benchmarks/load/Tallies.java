@@ -4,7 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What one loop counts, apart for each interval of its window. */
+/**
+ * The statistics of one client loop, with a separate {@link Tally} for each interval of its
+ * measurement window.
+ */
 final class Tallies {
     private final Window window;
     private final long intervalNanos;

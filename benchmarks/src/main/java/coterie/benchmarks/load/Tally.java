@@ -8,8 +8,7 @@ import org.HdrHistogram.Histogram;
 import org.HdrHistogram.HistogramIterationValue;
 
 /**
- * What was counted and measured of the operations of one run. Written by one thread; see {@link
- * #add}.
+ * The counts and latencies of the operations of one run. Written by one thread; see {@link #add}.
  */
 public final class Tally {
     private static final long ONE_MICROSECOND = 1_000;

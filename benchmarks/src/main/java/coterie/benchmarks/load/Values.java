@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import java.nio.ByteBuffer;
 import java.util.random.RandomGenerator;
 
-/** The keys and values that the clients of one thread write. */
+/** Generates the keys and values that the clients of one thread write. */
 public final class Values {
     /** The length of each key. */
     public static final int KEY_BYTES = 13;

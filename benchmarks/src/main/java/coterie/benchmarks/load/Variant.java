@@ -3,10 +3,10 @@ package coterie.benchmarks.load;
 import java.util.List;
 
 /**
- * Settings under which load is measured; those that differ between the variants of a comparison.
+ * The load settings that may differ between the compared configurations of a load test.
  *
- * @param name as it stands in reports
- * @param clients how many, each with one request in flight
+ * @param name its name in reports
+ * @param clients the number of clients, each with one request in flight
  * @param rate requests per second of all clients together, or 0 for a closed loop
  */
 public record Variant(

@@ -4,7 +4,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that say which load there is, and which variants of it are compared. */
+/** The command-line options that define the load and the {@link Variant}s to compare. */
 public final class VariantOptions {
     @Option(
             names = "--mix",

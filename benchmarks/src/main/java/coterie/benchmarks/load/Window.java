@@ -1,11 +1,11 @@
 package coterie.benchmarks.load;
 
 /**
- * The part of a run that is measured: operations whose intended start lies in it. Times are those
- * of {@link System#nanoTime}.
+ * The measured interval of a run, in {@link System#nanoTime}. An operation counts if its intended
+ * start lies in it.
  *
- * @param startNanos its beginning, when the warm-up ends
- * @param endNanos its end; no request is sent from then on
+ * @param startNanos the end of the warm-up
+ * @param endNanos the time from which no request is sent
  */
 record Window(long startNanos, long endNanos) {
 

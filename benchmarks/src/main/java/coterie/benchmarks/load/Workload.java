@@ -2,7 +2,7 @@ package coterie.benchmarks.load;
 
 import org.jspecify.annotations.Nullable;
 
-/** What one client does. Called from the thread of the client's loop alone. */
+/** The source of one client's operations. Called only from the thread of the client's loop. */
 public interface Workload {
 
     /** The next operation; null once there is nothing left to do. */

@@ -1,16 +1,16 @@
 /**
- * Load from outside, {@code ./coterie bench}: a generator of HTTP requests that measures
- * throughput, latency and the processor time that an operation costs.
+ * The load generator of {@code ./coterie bench}. It sends HTTP requests and measures throughput,
+ * latency and CPU time per operation.
  *
- * <p>In reading order: {@link coterie.benchmarks.BenchCommand} reads the options, {@link
- * coterie.benchmarks.load.Bench} loads the keys and repeats {@link
- * coterie.benchmarks.load.LoadRun}s of {@link coterie.benchmarks.load.Variant}s, a {@link
- * coterie.benchmarks.load.ClientLoop} serves the {@link coterie.benchmarks.load.Client}s of a run
- * from one thread, {@link coterie.benchmarks.load.Arrivals} says when each request is due, {@link
- * coterie.benchmarks.load.Tally} counts, and a {@link coterie.benchmarks.load.LoadReport} is
- * printed.
+ * <p>In reading order: {@link coterie.benchmarks.BenchCommand} parses the options. {@link
+ * coterie.benchmarks.load.Bench} loads the keys and repeats a {@link
+ * coterie.benchmarks.load.LoadRun} for each {@link coterie.benchmarks.load.Variant}. A {@link
+ * coterie.benchmarks.load.ClientLoop} drives a run's {@link coterie.benchmarks.load.Client}s from
+ * one thread, {@link coterie.benchmarks.load.Arrivals} schedules their requests, and {@link
+ * coterie.benchmarks.load.Tally} counts the results. {@link coterie.benchmarks.load.LoadReport}
+ * prints them.
  *
- * <p>It must not know how a node works: it sees only what a client sees.
+ * <p>This package must not depend on a node's internals: it sees only what a client sees.
  */
 @NullMarked
 package coterie.benchmarks.load;

@@ -27,7 +27,10 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** What Merkle trees cost: all that a write pays for them, an answer to a peer, a comparison. */
+/**
+ * Measures Merkle tree operations: the maintenance for a write, a response to a peer, and a
+ * comparison.
+ */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)

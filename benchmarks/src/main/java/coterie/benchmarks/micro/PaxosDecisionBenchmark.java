@@ -37,8 +37,8 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * What it costs a leader and its voters to agree on an entry: all of their work but disks and
- * links, which are taken to be at once.
+ * Measures the work of a Paxos leader and its voters to decide one log entry. Disks and network are
+ * treated as instantaneous.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -124,7 +124,7 @@ public class PaxosDecisionBenchmark {
         }
     }
 
-    /** A state that is nothing. */
+    /** A state machine without state. */
     private record Ignoring(List<NodeId> nodes) implements StateMachine {
         @Override
         public void apply(LogSlot slot, Bytes command) {}

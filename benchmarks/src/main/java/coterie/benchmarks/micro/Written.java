@@ -7,7 +7,7 @@ import coterie.storage.version.Dot;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 
-/** Values of 1 KiB that several actors wrote at the same time. */
+/** Creates concurrent siblings of 1 KiB, each written by a different actor. */
 final class Written {
     private static final int VALUE_BYTES = 1024;
     private static final long WRITTEN_AT_MILLIS = 1_700_000_000_000L;

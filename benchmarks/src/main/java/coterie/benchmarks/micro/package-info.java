@@ -1,14 +1,14 @@
 /**
- * Micro-benchmarks with JMH of what every request goes through: {@link
+ * JMH micro-benchmarks of the code on every request's path: {@link
  * coterie.benchmarks.micro.KeyHashBenchmark}, {@link
  * coterie.benchmarks.micro.PreferenceListBenchmark}, {@link
  * coterie.benchmarks.micro.SiblingsBenchmark}, {@link
  * coterie.benchmarks.micro.RecordCodecBenchmark} and {@link
- * coterie.benchmarks.micro.MerkleBenchmark}; and of a decision of the log, {@link
- * coterie.benchmarks.micro.PaxosDecisionBenchmark}.
+ * coterie.benchmarks.micro.MerkleBenchmark}. {@link
+ * coterie.benchmarks.micro.PaxosDecisionBenchmark} measures a decision of the metadata log.
  *
- * <p>{@code docs/benchmarks.md} says how to run them. They must not know of sockets, files or
- * threads: what those cost by themselves is in {@code coterie.benchmarks.parts}.
+ * <p>{@code docs/benchmarks.md} explains how to run them. They must not use sockets, files or
+ * threads; {@code coterie.benchmarks.parts} measures those.
  */
 @NullMarked
 package coterie.benchmarks.micro;

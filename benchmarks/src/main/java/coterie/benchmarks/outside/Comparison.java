@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Coterie and other stores under the same loads, in turns. */
+/** Measures Coterie and other stores under the same loads, in interleaved runs. */
 final class Comparison {
     /** The bucket in which the last write wins, as it does in the other stores. */
     static final String BUCKET = "last";

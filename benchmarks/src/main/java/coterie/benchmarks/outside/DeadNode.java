@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Latency at 60 % of the peak rate, on a whole cluster and, by turns, on one whose third node was
- * killed; clients talk to the first two nodes of both.
+ * Measures latency at 60 % of the peak rate on a healthy cluster and on one whose third node was
+ * killed, in interleaved runs. Clients use the first two nodes of each.
  */
 final class DeadNode {
     private static final double SHARE = .6;

@@ -4,7 +4,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** What Linux has written to the disk that holds the temporary folders, for whichever program. */
+/**
+ * Reads how many bytes Linux has written to the disk of the temporary directories, for all
+ * processes together.
+ */
 final class DiskWrites {
     private static final int SECTORS_WRITTEN = 6;
     private static final int SECTOR_BYTES = 512;

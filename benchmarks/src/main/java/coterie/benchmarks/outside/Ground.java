@@ -17,12 +17,12 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * What all sections measure with.
+ * The settings and the methods for starting and loading clusters that all experiments share.
  *
- * @param launcher the words that run Coterie's commands
- * @param distribution which keys are asked for how often, but where a section says otherwise
- * @param seed of all that is drawn
- * @param progress is told how far it is
+ * @param launcher the command line that runs Coterie
+ * @param distribution the key distribution, unless an experiment chooses its own
+ * @param seed the seed of all random choices
+ * @param progress receives progress messages
  */
 record Ground(
         List<String> launcher,
@@ -49,7 +49,7 @@ record Ground(
     private static final int CONTEXTS = 4096;
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
-    /** A load on a cluster, and the keys that it is about. */
+    /** A load on a cluster, with the keys that it uses. */
     record Case(Bench bench, Bench.Trial trial) {
         String name() {
             return trial.variant().name();

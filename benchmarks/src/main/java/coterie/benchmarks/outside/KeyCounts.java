@@ -13,8 +13,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a request costs, by how many keys there are; and where the store is larger than what is left
- * for the page cache. Keys are drawn uniformly, so that every page of the store is asked for.
+ * Measures the cost of a request by the number of keys, also with a store that is larger than the
+ * page cache. Keys are drawn uniformly, so that every page of the store is accessed.
  */
 final class KeyCounts {
     private static final int VALUE_BYTES = 100;

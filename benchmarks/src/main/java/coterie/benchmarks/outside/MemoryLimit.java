@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A control group of this program's own, below the one that it runs in, whose processes can be held
- * to so much memory, page cache included. It goes when its last process has ended.
+ * A Linux control group that limits the memory of its processes, including the page cache. It is
+ * created below this program's own group, and removed when its last process has ended.
  */
 final class MemoryLimit implements AutoCloseable {
     private static final Path ROOT = Path.of("/sys/fs/cgroup");

@@ -12,7 +12,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code ./coterie bench outside}. */
+/**
+ * The {@code ./coterie bench outside} command, which measures three server processes end to end
+ * over HTTP.
+ */
 @Command(
         name = "outside",
         mixinStandardHelpOptions = true,
@@ -28,7 +31,7 @@ import picocli.CommandLine.Option;
         footer = "coterie bench outside --short")
 public final class OutsideCommand extends BenchmarkCommand {
 
-    /** The questions. */
+    /** The experiments that can be selected. */
     enum Part {
         sizes,
         keys,

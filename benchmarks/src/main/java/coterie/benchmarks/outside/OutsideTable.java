@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 import java.util.stream.DoubleStream;
 import org.HdrHistogram.Histogram;
 
-/** The sections as Markdown tables, CSV and charts. */
+/** Renders {@link Section}s as Markdown tables, CSV and charts. */
 final class OutsideTable {
     private static final double[] PERCENTILES = {50, 99, 99.9};
 

@@ -24,8 +24,8 @@ import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What comes through while three times as much is asked for as the cluster bears, and how soon all
- * is as before when that is over.
+ * Measures goodput at three times the cluster's peak rate, and how quickly the cluster recovers
+ * afterwards.
  */
 final class Overload {
     private static final double QUIET = .6;

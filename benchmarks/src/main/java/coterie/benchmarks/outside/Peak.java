@@ -13,9 +13,9 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The most that a cluster bears of mix A, R=2, W=2, 1 KiB: the throughput of closed loops.
+ * A cluster's maximum closed-loop throughput for mix A with R=2, W=2 and values of 1 KiB.
  *
- * @param rows of each number of clients that was tried
+ * @param rows the results for each number of clients that was tried
  */
 record Peak(List<Summary> rows) {
     private static final int[] CLIENTS = {64, 256};
@@ -52,7 +52,7 @@ record Peak(List<Summary> rows) {
         return load;
     }
 
-    /** A peak, and the load that it is of. */
+    /** A peak and the load for which it was measured. */
     record Loaded(Peak peak, Ground.Case load) {}
 
     /** Successes per second. */

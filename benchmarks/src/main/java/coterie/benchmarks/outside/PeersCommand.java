@@ -23,7 +23,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code ./coterie bench peers}. */
+/**
+ * The {@code ./coterie bench peers} command, which compares Coterie with etcd, Redis and Cassandra.
+ */
 @Command(
         name = "peers",
         mixinStandardHelpOptions = true,
@@ -57,7 +59,7 @@ public final class PeersCommand extends BenchmarkCommand {
     @Mixin private final GroundOptions options = new GroundOptions();
     @Mixin private final TableOptions tables = new TableOptions();
 
-    /** By their names on the command line. */
+    /** The stores that the command line accepts. */
     enum Store {
         cassandra,
         etcd,

@@ -14,7 +14,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Latency against rate: shares of the peak, at fixed rates, up to saturation and beyond. */
+/**
+ * Measures latency at fixed request rates, given as fractions of the peak, up to saturation and
+ * beyond.
+ */
 final class RateCurve {
 
     private static final double PERCENT = 100;

@@ -4,20 +4,18 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * How long, how often and on how much is measured.
+ * The duration, number of runs and data volume of the experiments.
  *
  * @param runs how often each case is run; medians are shown
  * @param warmup before each run
  * @param measured length of each run
- * @param heat how long a cluster works before the first run on it, so that the JIT compiler has
- *     seen the load
- * @param mostKeys keys of each bucket but those of the count of keys, at most
- * @param bytes of all values of a bucket together, at most
- * @param keyCounts keys of the clusters that are compared, the fewest first
+ * @param heat how long a cluster is loaded before its first run, to warm up the JIT compiler
+ * @param mostKeys the maximum number of keys in a bucket, except in {@link KeyCounts}
+ * @param bytes the maximum total size of a bucket's values
+ * @param keyCounts the key counts to compare, ascending
  * @param percents of the peak rate at which latency is measured
- * @param steps how long the load is quiet, how long it is more than the cluster can bear, and how
- *     long it is quiet again
- * @param detection how long the others get to notice that a node is dead
+ * @param steps the durations of normal load, of overload, and of normal load again
+ * @param detection the time allowed for the other nodes to detect a dead node
  */
 record Scale(
         int runs,

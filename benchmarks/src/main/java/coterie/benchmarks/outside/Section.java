@@ -6,13 +6,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What one question was answered with.
+ * The results of one experiment, as a section of the report.
  *
- * @param name of its lines in the CSV and of its chart's file
- * @param title a sentence's beginning, for people
- * @param remarks lines beneath it
- * @param rows of the table
- * @param chart a picture of it, where it has one
+ * @param name identifies its CSV lines and its chart's file
+ * @param title its heading
+ * @param remarks the lines below the heading
+ * @param rows the table's rows
+ * @param chart its chart, if any
  */
 record Section(
         String name,

@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What a request costs, by the length of the values and by what is asked. */
+/** Measures the cost of a request by value size and request mix. */
 final class Sizes {
     private static final int[] VALUE_BYTES = {100, 1 << 10, 16 << 10, 256 << 10};
 

@@ -49,8 +49,8 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * What a question and its answer cost between two nodes in this process: the transport as nodes use
- * it, codec, frames and sockets on loopback, and nothing behind it. The answer bears 1 KiB.
+ * Measures a request and its 1 KiB reply between two nodes in this process. It covers only the real
+ * peer transport: codec, framing and loopback sockets.
  */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)

@@ -33,9 +33,9 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * What a request over HTTP costs a client of a single node that waits for each answer: reads and
- * writes of 1 KiB, not synced, over a plain socket on loopback. Beside the store's own share it
- * shows what HTTP, the routes and the way over the shard's loop add.
+ * Measures sequential HTTP requests to a single node: reads and unsynced writes of 1 KiB over a
+ * plain loopback socket. Compared with the storage benchmarks, it shows the overhead of HTTP,
+ * routing and the hop to the shard's event loop.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)

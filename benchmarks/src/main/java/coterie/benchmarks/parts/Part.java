@@ -8,10 +8,10 @@ import org.openjdk.jmh.results.Result;
 import org.openjdk.jmh.results.RunResult;
 
 /**
- * What was measured.
+ * Identifies one JMH benchmark method with its parameter values.
  *
- * @param name of the class and the method, as {@code KeyHash.hash}
- * @param parameters by their names
+ * @param name the class and method, as in {@code KeyHash.hash}
+ * @param parameters the values by parameter name
  */
 record Part(String name, SortedMap<String, String> parameters) {
 
@@ -22,10 +22,10 @@ record Part(String name, SortedMap<String, String> parameters) {
     private static final String ALLOCATED = "gc.alloc.rate.norm";
 
     /**
-     * What it came to, once.
+     * The result of one run.
      *
-     * @param nanos for each operation
-     * @param bytes allocated for each, NaN where that is not known
+     * @param nanos the time per operation
+     * @param bytes the bytes allocated per operation, or NaN if unknown
      */
     record Figure(double nanos, double bytes) {}
 

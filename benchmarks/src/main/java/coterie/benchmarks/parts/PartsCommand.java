@@ -20,7 +20,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code ./coterie bench parts}. */
+/**
+ * The {@code ./coterie bench parts} command, which runs the JMH benchmarks of a node's components.
+ */
 @Command(
         name = "parts",
         mixinStandardHelpOptions = true,

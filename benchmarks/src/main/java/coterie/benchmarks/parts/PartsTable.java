@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
 
-/** The runs of each part, as a Markdown table and CSV. */
+/** Prints the results of each {@link Part} as a Markdown table and as CSV. */
 record PartsTable(Map<Part, Runs<Part.Figure>> figures) {
     void markdown(PrintWriter out) {
         out.println();

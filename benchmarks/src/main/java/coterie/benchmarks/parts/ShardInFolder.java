@@ -30,7 +30,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
-/** A shard on LMDB in a temporary folder, full of records of 1 KiB. For one thread. */
+/** An LMDB shard in a temporary directory, filled with records of 1 KiB. Not thread-safe. */
 final class ShardInFolder {
 
     static final int KEYS = 20_000;

@@ -17,8 +17,8 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * What a shard's store costs: groups of writes of 1 KiB that wait for one another, as many as are
- * under way at once, over keys that lie all over the store.
+ * Measures 1 KiB writes to a shard, with keys from all over the store. Writes are issued in
+ * concurrent groups, and each group waits for the previous one.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)

@@ -1,13 +1,13 @@
 /**
- * Benchmarks with JMH of the parts of a node that touch disks and sockets, each by itself: {@link
+ * JMH benchmarks of the individual components of a node that use disks and sockets: {@link
  * coterie.benchmarks.parts.ShardWriteBenchmark}, {@link
  * coterie.benchmarks.parts.ShardReadBenchmark}, {@link
- * coterie.benchmarks.parts.FrameRoundTripBenchmark}, {@link
- * coterie.benchmarks.parts.HttpRoundTripBenchmark}; and the command that makes one table of all
- * parts, {@link coterie.benchmarks.parts.PartsCommand}.
+ * coterie.benchmarks.parts.FrameRoundTripBenchmark} and {@link
+ * coterie.benchmarks.parts.HttpRoundTripBenchmark}. {@link coterie.benchmarks.parts.PartsCommand}
+ * prints one table of all components.
  *
- * <p>It must not know what a part is for: a whole request is priced in {@code
- * coterie.benchmarks.prices}.
+ * <p>This package must not depend on how the components are combined. {@code
+ * coterie.benchmarks.prices} measures whole requests.
  */
 @NullMarked
 package coterie.benchmarks.parts;

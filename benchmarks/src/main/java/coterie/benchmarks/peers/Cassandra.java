@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Three nodes of Cassandra 5, run from its jars. */
+/** Runs a three-node Cassandra 5 cluster from its jars. */
 public final class Cassandra extends Peer {
     private static final String LOGGING =
             """

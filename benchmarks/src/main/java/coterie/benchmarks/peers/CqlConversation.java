@@ -14,7 +14,10 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.util.List;
 
-/** Two prepared statements at QUORUM, in version 4 of Cassandra's native protocol. */
+/**
+ * A client codec for version 4 of Cassandra's native protocol, which executes two prepared
+ * statements at QUORUM.
+ */
 final class CqlConversation extends FramedConversation {
     private static final int HEAD_BYTES = 9;
     private static final int OPCODE_AT = 4;
@@ -33,7 +36,7 @@ final class CqlConversation extends FramedConversation {
     private final Statements statements;
     private boolean isWrite;
 
-    /** The ids of the statements, each with its length before it; all nodes give the same. */
+    /** The length-prefixed ids of the prepared statements, which are the same on all nodes. */
     record Statements(ByteBuffer read, ByteBuffer write) {}
 
     CqlConversation(Values values, Statements statements) {

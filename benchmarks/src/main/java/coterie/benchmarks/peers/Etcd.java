@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Three members of etcd. */
+/** Runs a three-member etcd cluster. */
 public final class Etcd extends Peer {
     public Etcd() {}
 

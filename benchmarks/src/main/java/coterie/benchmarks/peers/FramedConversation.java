@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** A conversation whose answers are read frame by frame, each once it has come whole. */
+/** The base class of client codecs that parse responses one complete frame at a time. */
 abstract class FramedConversation implements Protocol.Conversation {
     static final Answer WRITTEN = new Answer(204, 0, null, null);
     static final Answer ABSENT = new Answer(404, 0, null, null);

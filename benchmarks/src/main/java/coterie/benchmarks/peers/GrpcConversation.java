@@ -17,7 +17,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** etcd's Put and Range over HTTP/2 (RFC 9113), for values that fit a frame of 16 KiB. */
+/**
+ * A client codec for etcd's Put and Range over HTTP/2 (RFC 9113). Values must fit in one frame of
+ * 16 KiB.
+ */
 final class GrpcConversation extends FramedConversation {
     private static final int HEAD_BYTES = 9;
     private static final int DATA = 0;

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Another store, as it is installed on this machine. */
+/** Another key-value store that is installed on this machine, to be compared with Coterie. */
 public abstract class Peer {
     static final int NODES = 3;
     static final String HOST = "127.0.0.1";

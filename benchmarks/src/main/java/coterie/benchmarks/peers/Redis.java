@@ -10,7 +10,7 @@ import java.nio.file.Files;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A primary of Redis and two replicas. */
+/** Runs a Redis primary with two replicas. */
 public final class Redis extends Peer {
     private static final String PROGRAM = "redis-server";
 

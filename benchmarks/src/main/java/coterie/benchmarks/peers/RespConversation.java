@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** Redis' GET, and its SET with a WAIT for one replica behind it. */
+/** A client codec for Redis: GET, and SET followed by a WAIT for one replica. */
 final class RespConversation extends FramedConversation {
     private static final String KEY = "$" + Values.KEY_BYTES + "\r\n";
     private static final byte[] GET = ("*2\r\n$3\r\nGET\r\n" + KEY).getBytes(US_ASCII);

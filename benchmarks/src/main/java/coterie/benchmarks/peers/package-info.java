@@ -1,6 +1,7 @@
 /**
- * Other stores, to compare Coterie with: how three nodes of each are started on loopback ({@link
- * coterie.benchmarks.peers.Peer}), and as much of its protocol as a read and a write take.
+ * The other stores with which Coterie is compared. For each, a {@link
+ * coterie.benchmarks.peers.Peer} starts three nodes on loopback, and a codec implements enough of
+ * its protocol to read and write.
  */
 @NullMarked
 package coterie.benchmarks.peers;

@@ -5,16 +5,16 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * What has one price.
+ * One case of the cost benchmark: a request type and quorum on one cluster configuration.
  *
- * @param shape of the cluster
- * @param quorum whose answers count
- * @param request what is asked
- * @param need for how many
+ * @param shape the cluster configuration
+ * @param quorum which nodes' responses count
+ * @param request the request type
+ * @param need the number of replicas and of required responses
  */
 record Case(Shape shape, Quorum.Kind quorum, Request request, Need need) {
 
-    /** A row of the list that has a name, since it is no choice of N, R and W. */
+    /** A named row of the results, for requests that are not a choice of N, R and W. */
     record Row(String name, Request read, Request write) {
 
         static final List<Row> ALL =
@@ -24,7 +24,7 @@ record Case(Shape shape, Quorum.Kind quorum, Request request, Need need) {
                         new Row("transaction", Request.SNAPSHOT, Request.TRANSACTION));
     }
 
-    /** What a client asks. */
+    /** The type of a client's request. */
     enum Request {
         READ,
         WRITE,

@@ -3,11 +3,11 @@ package coterie.benchmarks.prices;
 import java.util.List;
 
 /**
- * A choice of N, R and W of which users ask what it costs.
+ * A combination of N, R and W whose cost is measured.
  *
- * @param n how many replicas a key has
- * @param r how many a read waits for
- * @param w how many a write waits for
+ * @param n the number of replicas of a key
+ * @param r the responses that a read waits for
+ * @param w the responses that a write waits for
  */
 record Choice(int n, int r, int w) {
 

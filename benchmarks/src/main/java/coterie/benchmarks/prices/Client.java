@@ -21,8 +21,8 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client in the nodes' own process that waits for each answer. It turns to one node after the
- * other, reads any key, and writes keys that no other client writes. For one thread.
+ * A blocking client in the nodes' own process. It uses the nodes round-robin, reads any key, and
+ * writes only keys that no other client writes. Not thread-safe.
  */
 final class Client {
 

@@ -4,7 +4,7 @@ import coterie.replication.message.Message;
 import coterie.replication.shard.PeerListener;
 import coterie.ring.NodeId;
 
-/** Is told what crosses the links between the nodes of one process, on any thread. */
+/** Observes the messages between the nodes of one process. It may be called on any thread. */
 interface Crossings {
 
     /** Who does not care. */

@@ -2,7 +2,7 @@ package coterie.benchmarks.prices;
 
 import java.util.random.RandomGenerator;
 
-/** How long a message is held back before it leaves. */
+/** A distribution of the delays that are added to messages before they are sent. */
 interface Delay {
 
     /** Not at all. */

@@ -4,8 +4,8 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Holds messages back. One thread of its own, since an event loop's timers have a resolution of a
- * millisecond, and the delays are as short as a quarter of that.
+ * Delays messages on a dedicated thread. An event loop's timers have a resolution of 1 ms, and the
+ * delays can be as short as a quarter of that.
  */
 final class DelayLine implements AutoCloseable {
 

@@ -13,10 +13,9 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Links with delays: each message between two nodes that a read or a write consists of is held back
- * before it leaves, each by a time of its own, so that messages overtake each other as they do over
- * several connections. Gossip, leases and repair go as they are: the delays are to show what
- * requests cost, not to have nodes suspect each other.
+ * Adds latency to the links between nodes. Each message of a read or write gets its own delay, so
+ * messages are reordered as they are over several connections. Gossip, leases and repair are not
+ * delayed, because the aim is to measure requests and not to trigger failure detection.
  *
  * <p>Nothing is delayed before {@link #begin}.
  */

@@ -1,6 +1,6 @@
 package coterie.benchmarks.prices;
 
-/** What is wrong with the last node of the cluster. */
+/** The fault, if any, of the cluster's last node. */
 public enum Fault {
     /** Nothing. */
     QUIET,

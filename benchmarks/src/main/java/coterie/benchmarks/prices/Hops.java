@@ -12,10 +12,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures the four one-way times of the WARS model (Bailis et al., 2012, §4.1), which it can since
- * all nodes go by one clock: W from when a write is sent to a replica until that has it and begins
- * to acknowledge it, A from there until the acknowledgement is heard, and likewise R and S of a
- * read.
+ * Measures the four one-way latencies of the WARS model (Bailis et al., 2012, §4.1), which is
+ * possible because all nodes share one clock. W lasts from sending a write until the replica has it
+ * and begins to acknowledge it. A lasts from then until the acknowledgement arrives. R and S are
+ * the same for a read.
  */
 final class Hops implements Crossings {
 
@@ -29,7 +29,10 @@ final class Hops implements Crossings {
 
     private record Asked(NodeId by, long id) {}
 
-    /** A question on its way: when it left, and when its answer did, 0 before that. */
+    /**
+     * A request in flight, with the times at which it and its reply were sent; the latter is 0
+     * until then.
+     */
     private record Crossing(Samples there, Samples back, long leftNanos, long answeredNanos) {}
 
     /** From now on times are kept. */

@@ -24,10 +24,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
 /**
- * The keys of a measured cluster, as many for each need, and the last context that clients hold for
- * each of them. Every write covers what is there, so no siblings pile up, as long as one client at
- * a time writes a key and the writes are acknowledged. Where none is, as with W = 3 and one of
- * three dead, each may stand nevertheless and leaves a sibling; so no other need shares those keys.
+ * The keys of a measured cluster, with the clients' latest context for each. Every write supersedes
+ * the stored value, so siblings do not accumulate as long as a key has one writer at a time and
+ * writes are acknowledged. A failed write, as with W = 3 and one of three nodes dead, may still be
+ * stored and leave a sibling. Each {@link Need} therefore has its own, equally large, set of keys.
  */
 final class Keyspace {
 

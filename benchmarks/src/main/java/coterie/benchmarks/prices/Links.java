@@ -5,13 +5,12 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /**
- * What the links between nodes do to a message, besides what real sockets on loopback do.
+ * The latency that is added to the loopback links between nodes.
  *
  * <p>The distributions are the fits of table 3 in Bailis, Venkataraman, Franklin, Hellerstein and
- * Stoica, "Probabilistically Bounded Staleness for Practical Partial Quorums" (PVLDB 5(8), 2012):
- * one-way times at LinkedIn and at Yammer, for the message that brings a write (W there) and for
- * all others (A, R and S). They were measured whole, disks included, so real syncs here come on
- * top.
+ * Stoica, "Probabilistically Bounded Staleness for Practical Partial Quorums" (PVLDB 5(8), 2012).
+ * They are one-way latencies at LinkedIn and Yammer, for write messages (W in the paper) and for
+ * all others (A, R and S). They already include disk time, and the real syncs here add to it.
  */
 enum Links {
     /** Loopback as it is. */

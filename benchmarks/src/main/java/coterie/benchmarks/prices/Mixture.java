@@ -4,14 +4,13 @@ import java.util.Locale;
 import java.util.random.RandomGenerator;
 
 /**
- * A delay that follows a Pareto distribution in some cases, an exponential one in all others, and
- * never falls below a constant that is added to both.
+ * A delay drawn from a mixture of a Pareto and an exponential distribution, plus a constant.
  *
- * @param paretoShare of the delays, 0 to 1
- * @param leastMillis the Pareto distribution's least value (x_m), in milliseconds
+ * @param paretoShare the fraction of delays that are Pareto-distributed, 0 to 1
+ * @param leastMillis the Pareto distribution's minimum (x_m), in milliseconds
  * @param alpha its shape; the smaller, the heavier its tail
  * @param lambda the exponential distribution's rate per millisecond
- * @param constantMillis added to each
+ * @param constantMillis added to every delay
  */
 record Mixture(
         double paretoShare, double leastMillis, double alpha, double lambda, double constantMillis)

@@ -1,11 +1,12 @@
 package coterie.benchmarks.prices;
 
 /**
- * For how many of its replicas a request waits. A read's price depends on N and R alone, a write's
- * on N and W alone, so one such pair serves every setting that has it.
+ * The number of replicas of a key, and the number that a request waits for. A read's cost depends
+ * only on N and R, and a write's only on N and W, so settings with the same pair share one
+ * measurement.
  *
- * @param n how many replicas the key has
- * @param required how many of them must answer
+ * @param n the number of replicas
+ * @param required the number of responses required
  */
 record Need(int n, int required) {
 

@@ -5,13 +5,13 @@ import java.util.Arrays;
 import java.util.random.RandomGenerator;
 
 /**
- * How long messages took one way, in milliseconds, sorted; the names are those of the WARS model.
+ * Sorted samples of one-way message latencies in milliseconds, named as in the WARS model.
  *
- * @param w a write, until the replica has it
+ * @param w a write request, until the replica has the write
  * @param a its acknowledgement
- * @param r a read's question, until the replica has read
- * @param s its answer
- * @param local a write at the replica that coordinates it, counted from when it is sent to others
+ * @param r a read request, until the replica has read
+ * @param s its response
+ * @param local a write at the coordinating replica, from the time when it is sent to the others
  */
 @SuppressWarnings("ArrayRecordComponent") // measurements, compared by nobody
 record OneWay(double[] w, double[] a, double[] r, double[] s, double[] local)

@@ -1,7 +1,7 @@
 package coterie.benchmarks.prices;
 
 /**
- * The result of one run of a case.
+ * The throughput and latency of one run of a {@link Case}.
  *
  * @param perSecond successful requests, with many clients
  * @param failedShare the share of requests that failed, 0 to 1, with many clients

@@ -15,8 +15,8 @@ import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 
 /**
- * The price list to look at: what each setting costs where all is well, and what becomes of one of
- * them where it is not.
+ * Draws the cost of each quorum setting on a healthy cluster, and the cost of one setting under
+ * other conditions.
  */
 final class PriceCharts {
 
@@ -74,7 +74,7 @@ final class PriceCharts {
         return charts;
     }
 
-    /** A group of a chart. */
+    /** One group of bars in a chart. */
     private record Place(String label, PriceList.Part part, Choice choice) {}
 
     private static boolean likeButForNodes(PriceList.Part part, PriceList.Part base) {

@@ -22,12 +22,12 @@ import org.openjdk.jmh.runner.options.VerboseMode;
 import org.openjdk.jmh.util.Statistics;
 
 /**
- * Takes all prices, run by run: in each run every shape gets a cluster of its own, on which each
- * case has its turn, so that whatever else the machine does meets all of them alike.
+ * Measures all {@link Case}s in interleaved runs, so that background load affects them equally.
+ * Each run starts a new cluster for each {@link Shape} and measures its cases in turn.
  *
- * <p>JMH runs in this process and does not fork: a fork for each case would spend its time on
- * starting clusters. So the cases share what the JIT compiler learns, as requests of all kinds do
- * in a node.
+ * <p>JMH runs in this process without forking, because a fork for each case would spend its time
+ * starting clusters. The cases therefore share JIT profiles, as the request types in a real node
+ * do.
  */
 final class PriceList {
 
@@ -40,15 +40,15 @@ final class PriceList {
     private final Progress progress;
 
     /**
-     * How much is measured.
+     * The number, concurrency and duration of the runs.
      *
      * @param runs of each case
-     * @param clients of which throughput is measured
-     * @param fewClients of which latencies are measured
-     * @param measured how long, for each of the two
-     * @param settling how long before each, unmeasured
-     * @param heat how long the first cluster works before all of it, so that the JIT compiler has
-     *     seen every kind of request
+     * @param clients the number of clients for measuring throughput
+     * @param fewClients the number of clients for measuring latency
+     * @param measured the duration of each of these two measurements
+     * @param settling the warm-up before each
+     * @param heat how long the first cluster is loaded at the start, so that the JIT compiler has
+     *     seen every request type
      */
     record Extent(
             int runs,
@@ -59,10 +59,10 @@ final class PriceList {
             Duration heat) {}
 
     /**
-     * A part of the list.
+     * One section of the results.
      *
-     * @param shape of the cluster
-     * @param quorum whose answers count
+     * @param shape the cluster configuration
+     * @param quorum which nodes' responses count
      */
     record Part(Shape shape, Quorum.Kind quorum) {
 

@@ -17,7 +17,7 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The price list for a person to read, in Markdown, and for a program, as CSV. */
+/** Prints the measured request costs as Markdown and CSV. */
 final class PriceTable {
 
     /** A row of a Markdown table: one setting, with its read and its write. */

@@ -17,7 +17,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code ./coterie bench prices}. */
+/**
+ * The {@code ./coterie bench prices} command, which measures the cost of each setting of N, R and
+ * W.
+ */
 @Command(
         name = "prices",
         mixinStandardHelpOptions = true,

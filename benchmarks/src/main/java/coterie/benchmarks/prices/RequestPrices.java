@@ -22,9 +22,9 @@ import org.openjdk.jmh.annotations.Warmup;
 import org.openjdk.jmh.infra.ThreadParams;
 
 /**
- * What a read costs that waits for so many of its key's replicas, and what a write does: 1 KiB,
- * over the sockets and disks of a whole cluster in this process. {@code ./coterie bench prices}
- * runs it over the settings and makes one list of it.
+ * The JMH benchmark of 1 KiB reads and writes with a given quorum, over the sockets and disks of a
+ * whole cluster in this process. {@code ./coterie bench prices} runs it for each setting and
+ * collects the results.
  */
 @State(Scope.Benchmark)
 @BenchmarkMode({Mode.Throughput, Mode.SampleTime})

@@ -2,7 +2,7 @@ package coterie.benchmarks.prices;
 
 import java.util.Arrays;
 
-/** Times that were measured, in milliseconds, from any thread. */
+/** A thread-safe collection of measured latencies, in milliseconds. */
 final class Samples {
 
     /** What comes beyond is not kept: so many are enough to draw from. */

@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Which of all parts of the price list are measured where nobody chooses: each compares with the
- * first.
+ * The cluster configurations and quorum kinds that are measured by default. The first is the
+ * baseline for the others.
  */
 final class Selection {
 

@@ -3,12 +3,12 @@ package coterie.benchmarks.prices;
 import java.util.Locale;
 
 /**
- * Which cluster a price is taken at.
+ * The configuration of a measured cluster.
  *
- * @param nodes how many
- * @param links what lies between them
- * @param fault what is wrong with the last of them
- * @param synced whether a write is acknowledged only once it is on the disks
+ * @param nodes the number of nodes
+ * @param links the latency between them
+ * @param fault the fault of the last node
+ * @param synced whether a write is acknowledged only after it is synced to disk
  */
 record Shape(int nodes, Links links, Fault fault, boolean synced) {
 

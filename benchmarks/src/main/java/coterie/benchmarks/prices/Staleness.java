@@ -6,10 +6,10 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What was seen of stale reads over some links.
+ * The stale reads observed with one latency profile.
  *
- * @param shape of the cluster
- * @param times how long messages took
+ * @param shape the cluster configuration
+ * @param times the measured message latencies
  * @param series one for each choice of N, R and W
  */
 record Staleness(Shape shape, OneWay times, List<Series> series) {
@@ -35,9 +35,9 @@ record Staleness(Shape shape, OneWay times, List<Series> series) {
     }
 
     /**
-     * Of one choice.
+     * The results for one choice of N, R and W.
      *
-     * @param points by the time between acknowledgement and read, from 0 upwards
+     * @param points by ascending delay between acknowledgement and read, from 0
      */
     record Series(Choice choice, List<Point> points) {
 
@@ -62,11 +62,11 @@ record Staleness(Shape shape, OneWay times, List<Series> series) {
     }
 
     /**
-     * Reads that began so long after their write was acknowledged.
+     * The reads that started a given time after their write was acknowledged.
      *
-     * @param laterMillis how long
-     * @param reads how many were answered
-     * @param stale how many of them did not show the write
+     * @param laterMillis that time
+     * @param reads how many returned a response
+     * @param stale how many of those did not return the write
      */
     record Point(double laterMillis, int reads, int stale) {
 

@@ -14,8 +14,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * How the share of fresh reads grows with the time since the acknowledgement, measured and
- * predicted: for each kind of links one chart for each model.
+ * Draws the measured and predicted fraction of fresh reads against the time since the write's
+ * acknowledgement. There is one chart for each latency profile and model.
  */
 final class StalenessCharts {
     private static final double PERCENT = 100;

@@ -13,7 +13,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code ./coterie bench staleness}. */
+/**
+ * The {@code ./coterie bench staleness} command, which measures stale reads and compares them with
+ * the WARS model.
+ */
 @Command(
         name = "staleness",
         mixinStandardHelpOptions = true,

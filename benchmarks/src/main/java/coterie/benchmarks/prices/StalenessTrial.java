@@ -26,8 +26,9 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Writes a key through one node and, some time after the acknowledgement, reads it through another
- * one, again and again, at a fixed rate, for all choices and times in random order.
+ * Measures stale reads by writing a key through one node and reading it through another, a given
+ * time after the acknowledgement. It repeats this at a fixed rate, for all quorum settings and
+ * delays in random order.
  */
 final class StalenessTrial {
 
@@ -46,14 +47,14 @@ final class StalenessTrial {
     private final Content value = new Content("application/octet-stream", new byte[VALUE_BYTES]);
 
     /**
-     * What is tried.
+     * The parameters of the experiment.
      *
      * @param choices of N, R and W
      * @param laterMillis times between acknowledgement and read, ascending
      * @param trials for each choice and time
      * @param perSecond the rate
-     * @param unmeasured so many trials go before, to warm up
-     * @param seed for the order, and who is asked
+     * @param unmeasured the number of warm-up trials
+     * @param seed determines the order of the trials and the nodes that they use
      */
     record Plan(
             List<Choice> choices,
@@ -68,7 +69,10 @@ final class StalenessTrial {
         }
     }
 
-    /** One write and one read; point and choice by their places in the plan. */
+    /**
+     * One write and the read that follows it. The slot identifies its choice and delay by their
+     * positions in the plan.
+     */
     private record Trial(int number, Choice choice, int slot, double laterMillis) {
         static final int UNCOUNTED = -1;
 

@@ -1,15 +1,15 @@
 /**
- * What each setting of N, R and W costs: {@code ./coterie bench prices} and {@code ./coterie bench
- * staleness}.
+ * The benchmarks {@code ./coterie bench prices} and {@code ./coterie bench staleness}, which
+ * measure the cost of each setting of N, R and W.
  *
  * <p>Read {@link coterie.benchmarks.prices.Choice} and {@link coterie.benchmarks.prices.Shape}
- * first, then {@link coterie.benchmarks.prices.Links} and {@link
- * coterie.benchmarks.prices.DelayedWires} for what is put between the nodes, {@link
- * coterie.benchmarks.prices.InProcessCluster} and {@link coterie.benchmarks.prices.RequestPrices}
- * for what is measured, and {@link coterie.benchmarks.prices.PriceList} for how often.
+ * first. {@link coterie.benchmarks.prices.Links} and {@link coterie.benchmarks.prices.DelayedWires}
+ * add network latency, {@link coterie.benchmarks.prices.InProcessCluster} and {@link
+ * coterie.benchmarks.prices.RequestPrices} take the measurements, and {@link
+ * coterie.benchmarks.prices.PriceList} orders the runs.
  *
- * <p>It must not know how nodes do their work: it gives them links, asks them as clients do, and
- * looks at the clock.
+ * <p>This package must not depend on a node's internals. It supplies the links, sends requests as a
+ * client does, and times them.
  */
 @NullMarked
 package coterie.benchmarks.prices;

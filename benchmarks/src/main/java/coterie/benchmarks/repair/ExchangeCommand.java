@@ -7,7 +7,10 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code ./coterie bench exchange}. */
+/**
+ * The {@code ./coterie bench exchange} command, which counts the network traffic of anti-entropy
+ * repair.
+ */
 @Command(
         name = "exchange",
         mixinStandardHelpOptions = true,
@@ -62,7 +65,7 @@ public final class ExchangeCommand extends BenchmarkCommand {
         return 0;
     }
 
-    /** A round, and the round between equal replicas that it is compared with. */
+    /** A repair round, and the baseline round between identical replicas. */
     private record Row(ExchangeCost cost, ExchangeCost equal) {}
 
     private void print(PrintWriter out) {

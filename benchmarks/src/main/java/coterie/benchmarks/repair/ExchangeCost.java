@@ -1,19 +1,19 @@
 package coterie.benchmarks.repair;
 
 /**
- * What one round of anti-entropy between two replicas took, over all partitions. Bytes are those of
- * whole frames, both ways.
+ * The network traffic of one anti-entropy round between two replicas, over all partitions. Bytes
+ * are those of whole frames, in both directions.
  *
- * @param keys that each of the two holds
+ * @param keys the number of keys on each replica
  * @param differing how many of them differed
- * @param repaired how many were brought together
- * @param messages both ways
+ * @param repaired how many were repaired
+ * @param messages in both directions
  * @param bytes of all messages
- * @param treeBytes of these, what compared the trees
- * @param versionBytes what listed the versions under leaves that differ
- * @param objectBytes what fetched, brought and acknowledged objects
- * @param differingBytes the differing keys' newer records as they are stored, each once: no repair
- *     could do with less
+ * @param treeBytes the bytes for comparing Merkle trees
+ * @param versionBytes the bytes for listing the versions under differing leaves
+ * @param objectBytes the bytes for fetching, sending and acknowledging objects
+ * @param differingBytes the stored size of the newer record of each differing key, which is a lower
+ *     bound for any repair
  */
 record ExchangeCost(
         int keys,

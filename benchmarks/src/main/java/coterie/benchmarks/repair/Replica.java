@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.BiConsumer;
 
-/** A node of one shard over a disk in memory, which compares itself only when it is told to. */
+/** A single-shard node on an in-memory disk, which runs anti-entropy repair only on request. */
 final class Replica {
 
     private static final long SYNC_NANOS = 1_000_000;

@@ -1,6 +1,6 @@
 package coterie.benchmarks.repair;
 
-/** What a message of a repair is about. */
+/** The categories of anti-entropy messages. */
 enum Traffic {
     /** Digests of the trees' nodes. */
     TREES,

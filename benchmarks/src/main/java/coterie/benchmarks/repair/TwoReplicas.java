@@ -13,9 +13,8 @@ import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 
 /**
- * Two nodes that hold the same keys, in one thread and in virtual time. What one of them misses is
- * brought to it by a round of anti-entropy, and whatever is said meanwhile is counted. The same
- * calls always count the same.
+ * Two nodes with the same keys, in one thread and in virtual time. A round of anti-entropy repairs
+ * the writes that one of them missed, and its messages are counted. The counts are deterministic.
  */
 final class TwoReplicas {
 

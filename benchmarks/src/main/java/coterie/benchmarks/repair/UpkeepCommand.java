@@ -18,7 +18,10 @@ import java.util.function.ToDoubleFunction;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code ./coterie bench upkeep}. */
+/**
+ * The {@code ./coterie bench upkeep} command, which measures the CPU time that Merkle trees add to
+ * a write.
+ */
 @Command(
         name = "upkeep",
         mixinStandardHelpOptions = true,

@@ -28,11 +28,12 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes to a shard, and afterwards does for the same changes once more, alone and on trees of its
- * own, what the shard's writer did for its trees. Both are processor time of threads.
+ * Measures the share of Merkle tree maintenance in the cost of a write. It writes to a shard, and
+ * then repeats only the tree updates for the same changes on separate trees. Both are measured as
+ * thread CPU time.
  *
- * <p>The upkeep alone finds its instructions in the processor's caches more often than the writer
- * does; its trees are larger than the nearer of these caches, here as there.
+ * <p>The isolated updates hit the instruction cache more often than the shard's writer does. In
+ * both cases the trees are larger than the nearer CPU caches.
  */
 final class UpkeepTrial {
     private static final Partitioner PARTITIONER = new Partitioner(TwoReplicas.PARTITIONS);
@@ -53,14 +54,14 @@ final class UpkeepTrial {
 
     private int stored;
 
-    /** The change of a write. */
+    /** The change that a write made to a record. */
     private record Changed(Key key, @Nullable StoredRecord before, StoredRecord after) {}
 
     /**
-     * What some writes took.
+     * The CPU time of a batch of writes.
      *
-     * @param writerNanos processor time of the shard's threads for each of them, upkeep included
-     * @param upkeepNanos processor time of the upkeep alone for each of them
+     * @param writerNanos the CPU time of the shard's threads per write, including tree maintenance
+     * @param upkeepNanos the CPU time of tree maintenance alone per write
      */
     record Took(double writerNanos, double upkeepNanos) {
 

@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Carries messages as the frames that they are between real nodes, and counts them. Gossip is
- * carried and not counted: it goes on whether or not anything is compared.
+ * Delivers messages as the frames that real nodes exchange, and counts them. Gossip is delivered
+ * but not counted, because it is independent of repair.
  */
 final class Wire {
 

@@ -14,7 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 
 /**
- * A version of a key that one actor wrote, each covering the one before it.
+ * One version of a key with a single writer. Each version supersedes the previous one.
  *
  * @param version from 1
  */

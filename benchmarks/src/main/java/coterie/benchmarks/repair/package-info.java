@@ -1,14 +1,16 @@
 /**
- * What repair costs on its own: {@code ./coterie bench exchange} counts what two replicas say to
- * each other, {@code ./coterie bench upkeep} measures what Merkle trees add to a write.
+ * Benchmarks of anti-entropy repair in isolation. {@code ./coterie bench exchange} counts the
+ * traffic between two replicas, and {@code ./coterie bench upkeep} measures what Merkle trees add
+ * to a write.
  *
- * <p>In reading order: {@link coterie.benchmarks.repair.TwoReplicas} are two whole nodes in one
- * thread and in {@link coterie.simulator.VirtualTime}, with a {@link
- * coterie.benchmarks.repair.Wire} between them that counts; {@link
- * coterie.benchmarks.repair.ExchangeCost} is what one round of theirs took. {@link
- * coterie.benchmarks.repair.UpkeepTrial} writes to a real shard and repeats the upkeep alone.
+ * <p>In reading order: {@link coterie.benchmarks.repair.TwoReplicas} runs two whole nodes in one
+ * thread and in {@link coterie.simulator.VirtualTime}. A {@link coterie.benchmarks.repair.Wire}
+ * counts their messages, and {@link coterie.benchmarks.repair.ExchangeCost} is the result of one
+ * round. {@link coterie.benchmarks.repair.UpkeepTrial} writes to a real shard and repeats only the
+ * tree updates.
  *
- * <p>It must not know how an exchange goes: it sees messages by their kinds, and stored records.
+ * <p>This package must not depend on the steps of the repair protocol. It sees only message types
+ * and stored records.
  */
 @NullMarked
 package coterie.benchmarks.repair;

@@ -5,13 +5,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A benchmark of the report: one command, which writes {@code NAME.md} and {@code NAME.csv}.
+ * One benchmark of the report: a command that writes {@code NAME.md} and {@code NAME.csv}.
  *
- * @param name of its files
- * @param title above its charts
- * @param question that it answers, as a sentence
- * @param arguments of {@code ./coterie}, without where the output goes
- * @param estimate how long it takes where nobody has measured that yet
+ * @param name the base name of its files
+ * @param title the heading above its charts
+ * @param question the question that it answers, as a sentence
+ * @param arguments the arguments of {@code ./coterie}, without the output location
+ * @param estimate its expected duration, if none has been measured yet
  */
 record Chapter(
         String name, String title, String question, List<String> arguments, Duration estimate) {

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** The page that leads to all that was measured, with the charts. */
+/** Writes the report's index page, with links to all results and their charts. */
 final class Contents {
     private static final String NAME = "README.md";
 

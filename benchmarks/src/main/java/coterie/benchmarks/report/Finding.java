@@ -12,14 +12,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a benchmark's Markdown says of how its figures came about.
+ * The provenance of a benchmark's results, parsed from its Markdown file.
  *
- * @param command that was given
- * @param commit of the sources
- * @param date when it was over
- * @param machine on which
- * @param took how long; zero where the file does not say
- * @param charts the lines that show them
+ * @param command the command that was run
+ * @param commit the commit of the sources
+ * @param date when it finished
+ * @param machine the machine that it ran on
+ * @param took its duration; zero if the file does not say
+ * @param charts the Markdown lines that embed its charts
  */
 record Finding(
         String command,

@@ -11,12 +11,12 @@ import java.util.Locale;
 import java.util.function.LongSupplier;
 
 /**
- * Measures chapter by chapter. A chapter whose file names the present commit and the same command
- * has been measured, so who was interrupted begins again and gets on.
+ * Runs the benchmarks of the report one after another. It skips a benchmark whose file names the
+ * current commit and the same command, so an interrupted report resumes.
  */
 final class Report {
 
-    /** Starts a command of Coterie in a process of its own and waits for its end. */
+    /** Runs a Coterie command in a child process and waits for it to exit. */
     @FunctionalInterface
     interface Launcher {
         /**

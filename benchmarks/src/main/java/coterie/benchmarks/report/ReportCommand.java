@@ -14,7 +14,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code ./coterie bench report}. */
+/**
+ * The {@code ./coterie bench report} command, which runs the benchmarks and writes an index of
+ * their results.
+ */
 @Command(
         name = "report",
         mixinStandardHelpOptions = true,

@@ -1,12 +1,15 @@
 /**
- * All benchmarks in turn, {@code ./coterie bench report}: each in a process of its own, with the
- * flags that the launcher gives it, and in the end one page that leads to what they wrote.
+ * The {@code ./coterie bench report} command. It runs each benchmark in its own process, with the
+ * launcher's flags, and then writes an index page of the results.
  *
- * <p>Read {@code Chapter} first, which says what is measured, then {@code Report}, which measures
- * what is missing, and {@code Contents}, which writes the page. {@code Finding} is what a
- * benchmark's own file says of itself: nothing else is remembered between two runs.
+ * <p>Read {@link coterie.benchmarks.report.Chapter} first, which lists the benchmarks, then {@link
+ * coterie.benchmarks.report.Report}, which runs the missing ones, and {@link
+ * coterie.benchmarks.report.Contents}, which writes the page. {@link
+ * coterie.benchmarks.report.Finding} is parsed from a benchmark's own output; no other state is
+ * kept between runs.
  *
- * <p>It knows the benchmarks' command lines and the beginning of their Markdown, not their figures.
+ * <p>This package knows the benchmarks' command lines and the headers of their Markdown, but not
+ * their figures.
  */
 @NullMarked
 package coterie.benchmarks.report;

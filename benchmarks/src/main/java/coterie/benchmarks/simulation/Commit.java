@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** The commit of the sources that this build was made from, as git tells it. */
+/** Asks git for the commit from which this build was made. */
 public final class Commit {
 
     private static final String UNKNOWN = "unknown";

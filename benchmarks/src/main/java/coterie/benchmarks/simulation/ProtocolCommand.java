@@ -26,7 +26,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code ./coterie protocol}. */
+/** The {@code ./coterie protocol} command, which shows a scenario of a protocol step by step. */
 @Command(
         name = "protocol",
         mixinStandardHelpOptions = true,

@@ -23,7 +23,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code ./coterie bench protocols}. */
+/**
+ * The {@code ./coterie bench protocols} command, which compares Paxos, Raft, ZAB and gossip
+ * variants in virtual time.
+ */
 @Command(
         name = "protocols",
         mixinStandardHelpOptions = true,

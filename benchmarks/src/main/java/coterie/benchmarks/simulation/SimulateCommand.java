@@ -22,7 +22,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code ./coterie simulate}. */
+/**
+ * The {@code ./coterie simulate} command, which runs the cluster simulation over a range of seeds.
+ */
 @Command(
         name = "simulate",
         mixinStandardHelpOptions = true,

@@ -1,8 +1,9 @@
 /**
- * {@code ./coterie simulate}: the simulator from the command line, over as many seeds as one likes.
+ * The command-line interface of the simulator, including {@code ./coterie simulate}, which runs any
+ * number of seeds.
  *
- * <p>Read {@link coterie.benchmarks.simulation.SimulateCommand}. It knows nothing of how a run is
- * made up or judged.
+ * <p>Read {@link coterie.benchmarks.simulation.SimulateCommand}. It does not know how a run is
+ * generated or checked.
  */
 @NullMarked
 package coterie.benchmarks.simulation;
