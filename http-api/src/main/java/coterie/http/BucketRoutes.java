@@ -79,9 +79,7 @@ final class BucketRoutes {
                                 exchange,
                                 new Command.SetBucket(
                                         bucket,
-                                        properties(
-                                                Json.object(body),
-                                                ClusterRoutes.claimants(cluster)),
+                                        properties(Json.object(body), cluster.claimants()),
                                         forgets),
                                 timeoutNanos));
     }

@@ -34,16 +34,6 @@ record ClusterRoutes(
         MemberAddresses addresses,
         ChangeProgress progress) {
 
-    /** How many members may hold partitions. */
-    static int claimants(ClusterView cluster) {
-        List<Member> members = cluster.ring().members();
-        int count = 0;
-        for (int i = 0; i < members.size(); i++) {
-            count += members.get(i).claims() ? 1 : 0;
-        }
-        return count;
-    }
-
     /** The members, and how this node sees them. */
     void status(HttpExchange exchange) {
         Ring ring = cluster.ring();
@@ -100,7 +90,7 @@ record ClusterRoutes(
     void ring(HttpExchange exchange) {
         Topology topology = cluster.topology();
         Ring ring = topology.reads();
-        int n = Math.min(BucketProperties.DEFAULT.n(), claimants(cluster));
+        int n = Math.min(BucketProperties.DEFAULT.n(), cluster.claimants());
         List<RingDocument.Partition> partitions = new ArrayList<>();
         for (PartitionId partition : ring.partitioner().all()) {
             List<PreferenceList> lists = topology.writeLists(partition, n);
@@ -153,7 +143,7 @@ record ClusterRoutes(
 
     /** The N that a query names, or else the default. */
     static int n(ClusterView cluster, byte @Nullable [] text, BucketProperties defaults) {
-        int members = claimants(cluster);
+        int members = cluster.claimants();
         if (text == null) {
             return Math.min(defaults.n(), members);
         }

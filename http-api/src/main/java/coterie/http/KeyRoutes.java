@@ -185,10 +185,7 @@ final class KeyRoutes {
                     ? problem.advising("a lower " + (isWrite ? "W" : "R") + " may succeed")
                     : problem;
         }
-        int n =
-                Math.min(
-                        cluster.agreed().bucket(key.bucket()).n(),
-                        ClusterRoutes.claimants(cluster));
+        int n = Math.min(cluster.agreed().bucket(key.bucket()).n(), cluster.claimants());
         return Failures.ofSession(failure, Count.Word.QUORUM.of(n), isWrite);
     }
 
@@ -199,7 +196,7 @@ final class KeyRoutes {
                         exchange.headers(),
                         kind,
                         cluster.agreed().bucket(key.bucket()),
-                        ClusterRoutes.claimants(cluster));
+                        cluster.claimants());
         if (asked.isSession()) {
             exchange.header(RequestHeaders.SESSION, "1");
         }

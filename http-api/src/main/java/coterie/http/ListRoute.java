@@ -39,7 +39,7 @@ final class ListRoute {
                         exchange.headers(),
                         RequestKind.LISTING,
                         cluster.agreed().bucket(bucket),
-                        ClusterRoutes.claimants(cluster));
+                        cluster.claimants());
         list(exchange, target, bucket, asked.count(), asked.timeoutNanos(), store::list);
     }
 

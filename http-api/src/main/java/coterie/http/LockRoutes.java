@@ -4,6 +4,7 @@ import coterie.replication.agreed.Grant;
 import coterie.replication.lock.LockName;
 import coterie.replication.lock.LockOutcome;
 import coterie.replication.lock.LockRequest;
+import coterie.replication.vertx.LockLoop;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -149,7 +149,7 @@ record ReportRoutes(ClusterView cluster, MemberReports reports, WorkerExecutor w
 
     /** The default setting first, then those of the buckets that the caller may read. */
     private List<Tolerance> settingsInUse(Credential caller) {
-        int members = ClusterRoutes.claimants(cluster);
+        int members = cluster.claimants();
         Stream<BucketProperties> configured =
                 cluster.agreed().buckets().entrySet().stream()
                         .filter(bucket -> caller.may(Grant.Role.READ, bucket.getKey()))

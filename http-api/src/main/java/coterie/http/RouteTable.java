@@ -24,6 +24,7 @@ import static io.vertx.core.http.HttpMethod.PUT;
 import coterie.console.MemberReports;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.lock.GivenTokens;
+import coterie.replication.vertx.LockLoop;
 import io.vertx.core.Vertx;
 import io.vertx.ext.web.Router;
 import java.io.IOException;

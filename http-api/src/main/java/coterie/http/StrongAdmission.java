@@ -33,18 +33,17 @@ record StrongAdmission(AdmissionControl admission, GivenTokens tokens) {
         }
         Reception.require(exchange, Grant.Role.WRITE, LockName.scopeOf(fence.lock()));
         long deadline = System.nanoTime() + timeoutNanos;
-        LongConsumer found =
+        Runnable given = () -> begin.accept(Math.max(1, deadline - System.nanoTime()));
+        LongConsumer unknown =
                 newest -> {
-                    if (newest > 0 && newest >= fence.token()) {
-                        begin.accept(Math.max(1, deadline - System.nanoTime()));
-                    } else {
-                        BodyReader.releaseIfAny(body);
-                        Problem unknown =
-                                LockRoutes.unknownToken(fence.lock(), fence.token(), newest);
-                        exchange.onLoop(() -> exchange.problem(unknown));
-                    }
+                    BodyReader.releaseIfAny(body);
+                    Problem problem = LockRoutes.unknownToken(fence.lock(), fence.token(), newest);
+                    exchange.onLoop(() -> exchange.problem(problem));
                 };
         admission.enter(
-                exchange, timeoutNanos, body, left -> tokens.newest(fence, left, found, failed));
+                exchange,
+                timeoutNanos,
+                body,
+                left -> tokens.check(fence, left, given, unknown, failed));
     }
 }

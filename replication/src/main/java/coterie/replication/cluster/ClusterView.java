@@ -3,6 +3,7 @@ package coterie.replication.cluster;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.message.TransferStatus;
 import coterie.ring.Epoch;
+import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
 import coterie.ring.Topology;
@@ -24,6 +25,16 @@ public interface ClusterView {
     /** The ring that its reads go by. */
     default Ring ring() {
         return topology().reads();
+    }
+
+    /** How many members may hold partitions, which limits N. */
+    default int claimants() {
+        List<Member> members = ring().members();
+        int count = 0;
+        for (int i = 0; i < members.size(); i++) {
+            count += members.get(i).claims() ? 1 : 0;
+        }
+        return count;
     }
 
     /**

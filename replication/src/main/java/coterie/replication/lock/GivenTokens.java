@@ -29,10 +29,36 @@ public final class GivenTokens {
     }
 
     /**
+     * Checks a fencing token before a request uses it, and calls exactly one of the listeners.
+     *
+     * @param given called if the lock has issued the token
+     * @param unknown otherwise receives the lock's newest token, or 0 if it was never acquired
+     * @param failed called if the lock cannot be read
+     */
+    public void check(
+            Fence fence,
+            long timeoutNanos,
+            Runnable given,
+            LongConsumer unknown,
+            Consumer<Failure> failed) {
+        newest(
+                fence,
+                timeoutNanos,
+                token -> {
+                    if (token > 0 && token >= fence.token()) {
+                        given.run();
+                    } else {
+                        unknown.accept(token);
+                    }
+                },
+                failed);
+    }
+
+    /**
      * Tells the lock's newest token, or an older one that is at least the fence's; 0 where nobody
      * has ever taken the lock.
      */
-    public void newest(
+    private void newest(
             Fence fence, long timeoutNanos, LongConsumer found, Consumer<Failure> failed) {
         Long known = newest.getIfPresent(fence.lock());
         if (known != null && known >= fence.token()) {

@@ -1,4 +1,4 @@
-package coterie.http;
+package coterie.replication.vertx;
 
 import coterie.replication.api.StrongKeys;
 import coterie.replication.api.StrongOutcome;
@@ -18,18 +18,18 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
 /** The event loop on which a node's locks are seen to. Requests come from any thread. */
-final class LockLoop {
+public final class LockLoop {
 
     private final EventLoop loop;
     private final Locks locks;
 
-    LockLoop(Vertx vertx, StrongKeys keys) {
+    public LockLoop(Vertx vertx, StrongKeys keys) {
         this.loop = ((VertxInternal) vertx).createEventLoopContext().nettyEventLoop();
         this.locks = new Locks(new Port(loop, keys));
     }
 
     /** As {@link Locks#request}; the two functions are called on the loop. */
-    void request(
+    public void request(
             LockRequest request,
             long timeoutNanos,
             BooleanSupplier isWanted,
