@@ -150,8 +150,8 @@ final class Fields {
         contexts.forEach(context -> VersionCodec.encode(out, context));
     }
 
-    static List<CausalContext> contexts(Input in) throws MalformedException {
-        int count = atMost(RepairRequest.MAX_TOMBSTONES, in.count(LEAST_CONTEXT_BYTES), "contexts");
+    static List<CausalContext> contexts(Input in, int most) throws MalformedException {
+        int count = atMost(most, in.count(LEAST_CONTEXT_BYTES), "contexts");
         List<CausalContext> contexts = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
             contexts.add(VersionCodec.decodeContext(in));

@@ -83,7 +83,7 @@ public final class MessageCodec {
             case Request.ListKeys.KIND -> Request.ListKeys.decode(id, epoch, in);
             case Request.Deliver.KIND -> Request.Deliver.decode(id, epoch, in);
             case Request.Probe.KIND -> Request.Probe.decode(id, epoch, in);
-            case ReportRequest.KIND -> ReportRequest.decode(id, epoch, in);
+            case Request.ReportRequest.KIND -> Request.ReportRequest.decode(id, epoch, in);
             case Reply.Reported.KIND -> new Reply.Reported(id, epoch, in.text());
             case Reply.HeldReply.KIND -> Reply.HeldReply.decode(id, epoch, in);
             case Reply.Stored.KIND -> new Reply.Stored(id, epoch);

@@ -142,7 +142,11 @@ public sealed interface RepairReply extends Reply {
         static Collected decode(long id, Epoch epoch, Input in, boolean isOfContexts)
                 throws MalformedException {
             BitSet which = Fields.places(in, RepairRequest.MAX_TOMBSTONES);
-            return new Collected(id, epoch, which, isOfContexts ? Fields.contexts(in) : List.of());
+            return new Collected(
+                    id,
+                    epoch,
+                    which,
+                    isOfContexts ? Fields.contexts(in, RepairRequest.MAX_TOMBSTONES) : List.of());
         }
     }
 

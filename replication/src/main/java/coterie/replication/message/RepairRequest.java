@@ -248,7 +248,8 @@ public sealed interface RepairRequest<R extends RepairReply> extends Request<R> 
             int phase = Fields.atMost(PHASES.size() - 1, in.u8(), "phases");
             Key after = Fields.optionalKey(in);
             List<Expected> versions = Fields.versions(in, MAX_TOMBSTONES);
-            List<CausalContext> idle = isOfContexts ? Fields.contexts(in) : List.of();
+            List<CausalContext> idle =
+                    isOfContexts ? Fields.contexts(in, MAX_TOMBSTONES) : List.of();
             List<Collect> tombstones = new ArrayList<>(versions.size());
             for (int i = 0; i < versions.size(); i++) {
                 CausalContext part = i < idle.size() ? idle.get(i) : CausalContext.EMPTY;

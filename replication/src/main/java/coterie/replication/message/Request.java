@@ -30,7 +30,7 @@ public sealed interface Request<R extends Reply> extends Message
                 Request.Write,
                 Request.ListKeys,
                 Request.Probe,
-                ReportRequest,
+                Request.ReportRequest,
                 RegisterRequest,
                 RepairRequest {
 
@@ -462,6 +462,41 @@ public sealed interface Request<R extends Reply> extends Message
 
         static Probe decode(long id, Epoch epoch, Input in) throws MalformedException {
             return new Probe(id, epoch, Fields.partition(in));
+        }
+    }
+
+    /** A request for a node's status report. It goes to the node's first shard. */
+    record ReportRequest(long id, Epoch epoch, String topic) implements Request<Reply.Reported> {
+
+        static final int KIND = 0x0A;
+
+        @Override
+        public PartitionId partition(Partitioner partitioner) {
+            return PartitionId.of(0);
+        }
+
+        @Override
+        public boolean acceptsAnyEpoch() {
+            return true;
+        }
+
+        @Override
+        public Class<Reply.Reported> replyType() {
+            return Reply.Reported.class;
+        }
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.text(topic);
+        }
+
+        static ReportRequest decode(long id, Epoch epoch, Input in) throws MalformedException {
+            return new ReportRequest(id, epoch, in.text());
         }
     }
 }

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.Reports;
 import coterie.replication.message.Reply;
-import coterie.replication.message.ReportRequest;
+import coterie.replication.message.Request.ReportRequest;
 import coterie.replication.shard.Call;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.NodeId;

@@ -139,7 +139,7 @@ final class MessageExamples {
             case 7 ->
                     random.nextBoolean()
                             ? new Request.Probe(id, epoch, PartitionId.of(random.nextInt(4_096)))
-                            : new ReportRequest(id, epoch, "load");
+                            : new Request.ReportRequest(id, epoch, "load");
             case 4 ->
                     new Request.Deliver(
                             id,

@@ -197,7 +197,7 @@ class MessageLayoutTest {
         assertLayout(new Reply.Delivered(ID, EPOCH, 7), "87" + HEAD + "00000007");
         assertLayout(new Request.Probe(ID, EPOCH, new PartitionId(63)), "09" + HEAD + "003f");
         assertLayout(new Reply.Present(ID, EPOCH), "8a" + HEAD);
-        assertLayout(new ReportRequest(ID, EPOCH, "ab"), "0a" + HEAD + "026162");
+        assertLayout(new Request.ReportRequest(ID, EPOCH, "ab"), "0a" + HEAD + "026162");
         assertLayout(new Reply.Reported(ID, EPOCH, "{}"), "8b" + HEAD + "027b7d");
     }
 

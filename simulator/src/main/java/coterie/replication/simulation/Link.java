@@ -1,10 +1,7 @@
 package coterie.replication.simulation;
 
-import coterie.replication.message.Message;
-import coterie.replication.message.MessageCodec;
 import coterie.ring.NodeId;
 import coterie.simulator.Network;
-import coterie.storage.codec.MalformedException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -38,16 +35,6 @@ final class Link {
     private @Nullable NodeProcess far;
     private boolean saidUnreachable;
     private long retryNanos = SHORTEST_RETRY_NANOS;
-
-    /** An encoded message. */
-    @SuppressWarnings("ArrayRecordComponent") // on its way, compared by nobody
-    record Packet(String name, byte[] bytes, @Nullable Message unencoded) {
-        MessageCodec.Decoded decode() throws MalformedException {
-            return unencoded == null
-                    ? MessageCodec.decode(bytes, 0, bytes.length)
-                    : new MessageCodec.Known(unencoded);
-        }
-    }
 
     Link(Cluster cluster, NodeProcess owner, NodeId peer) {
         this.cluster = cluster;

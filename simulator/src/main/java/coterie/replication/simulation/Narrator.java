@@ -1,7 +1,6 @@
 package coterie.replication.simulation;
 
 import coterie.replication.shard.Event;
-import coterie.replication.simulation.Link.Packet;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.Change;

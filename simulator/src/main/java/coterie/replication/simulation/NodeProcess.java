@@ -11,7 +11,6 @@ import coterie.replication.rollback.Memory;
 import coterie.replication.shard.NodeSettings;
 import coterie.replication.shard.RingSettings;
 import coterie.replication.shard.ShardParts;
-import coterie.replication.simulation.Link.Packet;
 import coterie.ring.NodeId;
 import coterie.simulator.Frames;
 import coterie.storage.SiblingLimits;

@@ -14,7 +14,6 @@ import coterie.replication.message.Reply;
 import coterie.replication.message.Request;
 import coterie.replication.message.RingReport;
 import coterie.replication.shard.Event;
-import coterie.replication.simulation.Link.Packet;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
