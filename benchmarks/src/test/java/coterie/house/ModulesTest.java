@@ -16,6 +16,8 @@ import com.tngtech.archunit.lang.SimpleConditionEvent;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Which module and package may know which: dependencies point inwards, and each library has one
@@ -129,6 +131,18 @@ class ModulesTest {
                 .should()
                 .dependOnClassesThat(inModule("benchmarks").or(inModule("simulator")))
                 .check(all);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"edge, keys", "edge, admin", "keys, admin", "admin, keys"})
+    void theEdgeKnowsNoRoutesAndTheRoutesDoNotKnowEachOther(String from, String to) {
+        noClasses()
+                .that()
+                .resideInAPackage("coterie.http." + from)
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("coterie.http." + to)
+                .check(product);
     }
 
     @Test

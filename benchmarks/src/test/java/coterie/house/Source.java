@@ -2,6 +2,8 @@ package coterie.house;
 
 import com.sun.source.tree.ClassTree;
 import com.sun.source.tree.CompilationUnitTree;
+import com.sun.source.tree.IdentifierTree;
+import com.sun.source.tree.MemberSelectTree;
 import com.sun.source.tree.MethodTree;
 import com.sun.source.tree.SynchronizedTree;
 import com.sun.source.tree.Tree;
@@ -13,8 +15,10 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.tools.JavaCompiler;
@@ -30,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param types the classes, interfaces, records and enums that it declares
  * @param methods the methods that it declares
  * @param monitors its synchronized blocks
+ * @param references the qualified names that it may refer to, a superset of its dependencies
  * @param comments the lines of its comments, but for Javadoc
  */
 record Source(
@@ -39,6 +44,7 @@ record Source(
         List<Part> types,
         List<Part> methods,
         List<Part> monitors,
+        Set<String> references,
         List<Part> comments) {
 
     /** Something in a source: where it begins, what it is called, and how many lines it takes. */
@@ -86,6 +92,7 @@ record Source(
                 parts.types,
                 parts.methods,
                 parts.monitors,
+                parts.references(),
                 comments(path, text));
     }
 
@@ -113,6 +120,8 @@ record Source(
         private final List<Part> types = new ArrayList<>();
         private final List<Part> methods = new ArrayList<>();
         private final List<Part> monitors = new ArrayList<>();
+        private final Set<String> simpleNames = new HashSet<>();
+        private final Set<String> qualifiedNames = new HashSet<>();
 
         Parts(String path, CompilationUnitTree unit, Trees trees) {
             this.path = path;
@@ -136,6 +145,37 @@ record Source(
         public @Nullable Void visitSynchronized(SynchronizedTree block, @Nullable Void none) {
             monitors.add(part(block, "synchronized"));
             return super.visitSynchronized(block, null);
+        }
+
+        @Override
+        public @Nullable Void visitIdentifier(IdentifierTree name, @Nullable Void none) {
+            simpleNames.add(name.getName().toString());
+            return null;
+        }
+
+        @Override
+        public @Nullable Void visitMemberSelect(MemberSelectTree name, @Nullable Void none) {
+            if (name.getExpression() instanceof MemberSelectTree) {
+                qualifiedNames.add(name.toString());
+            }
+            return super.visitMemberSelect(name, null);
+        }
+
+        /**
+         * A simple name that is neither declared nor imported may be a type of the same package.
+         */
+        private Set<String> references() {
+            Set<String> free = new HashSet<>(simpleNames);
+            types.forEach(type -> free.remove(type.name()));
+            unit.getImports()
+                    .forEach(line ->
+                            free.remove(
+                                    ((MemberSelectTree) line.getQualifiedIdentifier())
+                                            .getIdentifier()
+                                            .toString()));
+            Set<String> references = new HashSet<>(qualifiedNames);
+            free.forEach(name -> references.add(unit.getPackageName() + "." + name));
+            return references;
         }
 
         private Part part(Tree tree, String name) {

@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -20,6 +23,7 @@ class TidyTest {
     private static final int LINE_COLUMNS = 120;
     private static final int METHOD_LINES = 70;
     private static final int FILE_LINES = 800;
+    private static final int CYCLE_FILES = 15;
 
     /**
      * Whole words of a name in camel case: a Database may be, a Data may not. A data folder is what
@@ -85,6 +89,44 @@ class TidyTest {
                                 .flatMap(source -> source.methods().stream())
                                 .filter(method -> method.lines() > METHOD_LINES))
                 .isEmpty();
+    }
+
+    /** Sources are read instead of classes, because the compiler inlines constants. */
+    @Test
+    void dependencyCyclesHaveAtMost15Files() {
+        Map<String, Set<String>> uses = new HashMap<>();
+        for (Source source : SOURCES) {
+            if (source.path().contains("/src/main/") && !source.types().isEmpty()) {
+                String name = source.packageName() + "." + source.types().getFirst().name();
+                uses.put(name, new HashSet<>(source.references()));
+            }
+        }
+        uses.values().forEach(used -> used.retainAll(uses.keySet()));
+        Map<String, Set<String>> reached = new HashMap<>();
+        uses.keySet().forEach(file -> reached.put(file, reachable(file, uses)));
+
+        assertThat(
+                        uses.keySet().stream()
+                                .map(file ->
+                                        reached.get(file).stream()
+                                                .filter(other -> reached.get(other).contains(file))
+                                                .sorted()
+                                                .toList())
+                                .filter(cycle -> cycle.size() > CYCLE_FILES)
+                                .distinct())
+                .isEmpty();
+    }
+
+    private static Set<String> reachable(String start, Map<String, Set<String>> uses) {
+        Set<String> reached = new HashSet<>();
+        Deque<String> open = new ArrayDeque<>(List.of(start));
+        while (!open.isEmpty()) {
+            String file = open.pop();
+            if (reached.add(file)) {
+                open.addAll(uses.get(file));
+            }
+        }
+        return reached;
     }
 
     @Test

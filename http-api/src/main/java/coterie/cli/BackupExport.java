@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import coterie.cli.ClusterExport.Part;
 import coterie.http.ExportedForms;
-import coterie.http.ObjectDocument;
+import coterie.http.keys.ObjectDocument;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.api.BucketProperties;
 import coterie.ring.Key;

@@ -1,7 +1,7 @@
 package coterie.cli;
 
-import coterie.http.PercentText;
-import coterie.http.ProblemCode;
+import coterie.http.edge.PercentText;
+import coterie.http.edge.ProblemCode;
 import coterie.ring.Key;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;

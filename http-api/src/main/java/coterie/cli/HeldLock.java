@@ -2,8 +2,8 @@ package coterie.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import coterie.config.Quantities;
 import coterie.replication.vertx.ElapsedTime;
+import coterie.text.Quantities;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;

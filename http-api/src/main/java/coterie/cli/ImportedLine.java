@@ -1,7 +1,7 @@
 package coterie.cli;
 
-import coterie.http.EmbeddedValue;
-import coterie.http.PercentText;
+import coterie.http.edge.PercentText;
+import coterie.http.keys.EmbeddedValue;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,6 @@
 package coterie.cli;
 
-import coterie.http.PercentText;
+import coterie.http.edge.PercentText;
 import java.nio.charset.StandardCharsets;
 
 /** Where a key lives. The spaces share nothing: the same name is another key in each. */

@@ -1,6 +1,6 @@
 package coterie.cli;
 
-import coterie.http.PercentText;
+import coterie.http.edge.PercentText;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 import picocli.CommandLine.Command;

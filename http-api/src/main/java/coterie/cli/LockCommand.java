@@ -1,6 +1,6 @@
 package coterie.cli;
 
-import coterie.config.Quantities;
+import coterie.text.Quantities;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

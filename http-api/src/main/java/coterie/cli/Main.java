@@ -2,10 +2,10 @@ package coterie.cli;
 
 import coterie.config.FileProblem;
 import coterie.config.InvalidSettingException;
-import coterie.config.Nearest;
 import coterie.config.SettingSources;
 import coterie.server.StartException;
 import coterie.telemetry.Logging;
+import coterie.text.Nearest;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;

@@ -1,6 +1,6 @@
 package coterie.cli;
 
-import coterie.http.BackupSource;
+import coterie.http.admin.BackupSource;
 import coterie.http.document.ClusterDocument;
 import coterie.ring.ClusterId;
 import coterie.ring.NodeId;

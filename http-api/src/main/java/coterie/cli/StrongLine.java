@@ -1,6 +1,6 @@
 package coterie.cli;
 
-import coterie.http.ObjectDocument;
+import coterie.http.keys.ObjectDocument;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
 

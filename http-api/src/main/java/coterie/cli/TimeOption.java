@@ -1,6 +1,6 @@
 package coterie.cli;
 
-import coterie.config.Quantities;
+import coterie.text.Quantities;
 import java.time.Duration;
 import picocli.CommandLine;
 

@@ -1,7 +1,7 @@
 package coterie.cli;
 
 import coterie.config.FileProblem;
-import coterie.http.ProblemCode;
+import coterie.http.edge.ProblemCode;
 import coterie.replication.api.TransactionRequest;
 import java.io.IOException;
 import java.io.InputStream;

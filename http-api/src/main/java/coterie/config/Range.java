@@ -1,6 +1,7 @@
 package coterie.config;
 
 import coterie.security.Secrets;
+import coterie.text.Quantities;
 import java.util.List;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;

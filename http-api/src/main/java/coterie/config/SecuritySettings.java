@@ -1,5 +1,6 @@
 package coterie.config;
 
+import coterie.http.edge.AccessPolicy;
 import coterie.replication.vertx.PeerGuard;
 import coterie.security.Certificates;
 import coterie.security.Pem;
@@ -26,9 +27,9 @@ public record SecuritySettings(
         boolean localHostsOnly,
         boolean isInsecure) {
 
-    /** Whether clients may prove who they are by a certificate. */
-    public boolean takesCertificates() {
-        return tls != null && tls.clientCa() != null;
+    /** What the HTTP API needs of these settings. */
+    public AccessPolicy access() {
+        return new AccessPolicy(rootTokens, localHostsOnly, tls != null && tls.clientCa() != null);
     }
 
     static SecuritySettings read(SettingValues values) {

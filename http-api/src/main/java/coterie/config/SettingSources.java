@@ -1,5 +1,6 @@
 package coterie.config;
 
+import coterie.text.Nearest;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;

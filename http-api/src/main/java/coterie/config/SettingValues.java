@@ -1,5 +1,6 @@
 package coterie.config;
 
+import coterie.text.Quantities;
 import java.io.IOException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;

@@ -1,10 +1,14 @@
 package coterie.config;
 
+import coterie.http.edge.ClientLimits;
 import coterie.replication.shard.HintSettings;
 import coterie.replication.shard.NodeSettings;
 import coterie.replication.shard.RepairSettings;
 import coterie.replication.shard.RingSettings;
 import coterie.storage.SiblingLimits;
+import coterie.telemetry.TelemetrySettings;
+import java.net.URI;
+import java.net.URISyntaxException;
 import java.time.Duration;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -134,7 +138,7 @@ public record Settings(
                 values.number(Setting.PARTITIONS),
                 storage(values),
                 new Limits(valueBytes, values.number(Setting.LIMITS_SIBLINGS)),
-                ClientLimits.read(values, valueBytes),
+                clients(values, valueBytes),
                 values.time(Setting.PROBE_INTERVAL),
                 hints,
                 new AntiEntropy(
@@ -146,7 +150,7 @@ public record Settings(
                 values.number(Setting.STRONG_COPIES),
                 values.bytesOrAuto(Setting.BACKGROUND_BUDGET),
                 SecuritySettings.read(values),
-                TelemetrySettings.read(values),
+                telemetry(values),
                 values.isTrue(Setting.UPGRADE_HOLD));
     }
 
@@ -160,5 +164,41 @@ public record Settings(
                         ? OptionalInt.of(values.number(Setting.STORAGE_SHARDS))
                         : OptionalInt.empty(),
                 values.bytes(Setting.STORAGE_RESERVE));
+    }
+
+    private static ClientLimits clients(SettingValues values, int valueBytes) {
+        long auto = Math.max(4L * valueBytes, Runtime.getRuntime().maxMemory() / 4);
+        return new ClientLimits(
+                values.number(Setting.LIMITS_CONNECTIONS),
+                values.number(Setting.LIMITS_REQUESTS),
+                values.bytesOrAuto(Setting.LIMITS_BYTES).orElse(auto),
+                values.number(Setting.LIMITS_CLIENT_PERCENT),
+                values.number(Setting.LIMITS_LISTING_KEYS),
+                values.time(Setting.SLOW_TIMEOUT),
+                values.time(Setting.IDLE_TIMEOUT));
+    }
+
+    private static TelemetrySettings telemetry(SettingValues values) {
+        String traces = values.sources().text(Setting.TRACES_ENDPOINT);
+        if (traces != null && !isUrl(traces)) {
+            values.refuse(
+                    Setting.TRACES_ENDPOINT,
+                    "is not an http:// or https:// URL with a host, port and path");
+        }
+        return new TelemetrySettings(
+                values.word(Setting.LOG_LEVEL),
+                values.word(Setting.LOG_FORMAT).equals("json"),
+                values.path(Setting.LOG_AUDIT_FILE),
+                traces,
+                values.number(Setting.TRACES_PERCENT),
+                values.sources().has(Setting.TRACES_PERCENT));
+    }
+
+    private static boolean isUrl(String text) {
+        try {
+            return text.matches("https?://.*") && new URI(text).getHost() != null;
+        } catch (URISyntaxException _) {
+            return false;
+        }
     }
 }

@@ -1,5 +1,8 @@
 package coterie.http;
 
+import coterie.http.admin.BucketRoutes;
+import coterie.http.keys.ContextTokens;
+import coterie.http.keys.ObjectDocument;
 import coterie.replication.api.BucketProperties;
 import coterie.ring.Key;
 import coterie.storage.version.Siblings;

@@ -1,8 +1,17 @@
 package coterie.http;
 
 import coterie.advice.Sample;
-import coterie.config.ClientLimits;
-import coterie.config.SecuritySettings;
+import coterie.http.admin.BackupSource;
+import coterie.http.admin.MemberAddresses;
+import coterie.http.admin.NodeStatus;
+import coterie.http.admin.RepairStatus;
+import coterie.http.edge.AccessPolicy;
+import coterie.http.edge.ClientLimits;
+import coterie.http.edge.Gate;
+import coterie.http.edge.HeaderValues;
+import coterie.http.edge.HttpEdge;
+import coterie.http.keys.RequestHeaders;
+import coterie.http.keys.StrongHeaders;
 import coterie.replication.api.KeyValueStore;
 import coterie.replication.api.Reports;
 import coterie.replication.api.StrongKeys;
@@ -12,66 +21,28 @@ import coterie.ring.ClusterId;
 import coterie.telemetry.Meters;
 import coterie.telemetry.Spans;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import io.netty.channel.AdaptiveRecvByteBufAllocator;
-import io.netty.channel.Channel;
-import io.netty.channel.RecvByteBufAllocator;
-import io.netty.handler.codec.http.TooLongHttpHeaderException;
-import io.netty.handler.codec.http.TooLongHttpLineException;
-import io.netty.util.NetUtil;
-import io.vertx.core.MultiMap;
 import io.vertx.core.Vertx;
-import io.vertx.core.http.Http2Settings;
-import io.vertx.core.http.HttpConnection;
-import io.vertx.core.http.HttpHeaders;
-import io.vertx.core.http.HttpServer;
-import io.vertx.core.http.HttpServerOptions;
-import io.vertx.core.http.HttpServerRequest;
-import io.vertx.core.net.ServerSSLOptions;
-import io.vertx.core.net.impl.ConnectionBase;
-import io.vertx.ext.web.Route;
-import io.vertx.ext.web.Router;
-import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Where requests come in, on their way through the {@link Reception} to an endpoint of the {@link
- * RouteTable}.
- *
- * <p>One instance serves every event loop.
- */
+/** Assembles the HTTP API from the {@link HttpEdge} and the {@link RouteTable}. */
 public final class HttpApi {
 
-    /** The most bytes of a request's headers together. */
-    public static final int MAX_HEADER_BYTES = 32 * 1024;
+    private static final List<CharSequence> HEADERS =
+            List.of(
+                    RequestHeaders.N,
+                    RequestHeaders.R,
+                    RequestHeaders.W,
+                    RequestHeaders.QUORUM,
+                    RequestHeaders.CONTEXT,
+                    HeaderValues.TIMEOUT_MS,
+                    RequestHeaders.CONSISTENCY,
+                    RequestHeaders.SESSION,
+                    StrongHeaders.REQUEST_ID,
+                    StrongHeaders.FENCE);
 
-    /** The most bytes of a request line: a key of 400 bytes, each escaped, and room. */
-    static final int MAX_LINE_BYTES = 8 * 1024;
-
-    /**
-     * The most bytes that a connection is read ahead of the answer that is due on it. What a client
-     * sends beyond waits in the sockets, so that nobody fills the memory with requests and nobody
-     * is cut off for being ahead.
-     */
-    static final int READ_AHEAD_BYTES = 64 * 1024;
-
-    private static final RecvByteBufAllocator READS =
-            new AdaptiveRecvByteBufAllocator(64, 2048, READ_AHEAD_BYTES).maxMessagesPerRead(1);
-
-    /** How long what is still on its way is awaited before an invalid request is answered. */
-    private static final long LINGER_MILLIS = 50;
-
-    private static final int MAX_STREAMS = 128;
-
-    private final RequestMeter meter;
-    private final RequestReport.Audience audience;
-    private final Clients clients;
-    private final Vertx vertx;
-    private final Duration idleTimeout;
-    private final Router router;
+    private HttpApi() {}
 
     /**
      * What the routes need of the node.
@@ -98,7 +69,7 @@ public final class HttpApi {
             PrometheusMeterRegistry registry,
             int maxValueBytes,
             ClientLimits limits,
-            SecuritySettings security,
+            AccessPolicy access,
             @Nullable Spans spans) {
 
         Meters meters() {
@@ -106,142 +77,19 @@ public final class HttpApi {
         }
     }
 
-    /**
-     * @param vertx whose event loops serve the requests
-     */
-    public HttpApi(Vertx vertx, Parts parts) {
-        this.vertx = vertx;
-        this.idleTimeout = parts.limits().idleTimeout();
-        this.meter = new RequestMeter(parts.meters());
-        this.audience =
-                new RequestReport.Audience(
-                        meter, parts.cluster(), parts.spans(), new UnknownHeaders());
-        this.clients = new Clients(parts.limits(), parts.maxValueBytes(), parts.meters());
-        Reception reception =
-                new Reception(
-                        new BrowserGuard(parts.security().localHostsOnly()),
-                        new Authentication(
-                                vertx,
-                                parts.cluster(),
-                                parts.security().rootTokens(),
-                                parts.meters()));
-        this.router =
-                new RouteTable(vertx, parts, meter, new Routes(vertx, audience, reception))
-                        .router();
-    }
-
-    /**
-     * A server for this API, which is still to be bound.
-     *
-     * @param tls null for plain HTTP
-     * @param opened told of each connection
-     */
-    public HttpServer server(@Nullable ServerSSLOptions tls, Consumer<HttpConnection> opened) {
-        HttpServerOptions options =
-                new HttpServerOptions()
-                        .setMaxHeaderSize(MAX_HEADER_BYTES)
-                        .setMaxInitialLineLength(MAX_LINE_BYTES)
-                        .setHandle100ContinueAutomatically(false)
-                        // Who asks to go on in HTTP/2 is answered in HTTP/1.1, as RFC 9110, §7.8,
-                        // allows.
-                        .setHttp2ClearTextEnabled(false)
-                        // With either, Netty closes a connection that is 128 requests ahead.
-                        .setPerFrameWebSocketCompressionSupported(false)
-                        .setPerMessageWebSocketCompressionSupported(false)
-                        .setCompressionSupported(false)
-                        .setTcpNoDelay(true)
-                        .setIdleTimeout(Math.toIntExact(idleTimeout.toMillis()))
-                        .setIdleTimeoutUnit(TimeUnit.MILLISECONDS);
-        if (tls != null) {
-            options.setSsl(true)
-                    .setUseAlpn(true)
-                    .setKeyCertOptions(tls.getKeyCertOptions())
-                    .setTrustOptions(tls.getTrustOptions())
-                    .setClientAuth(tls.getClientAuth())
-                    .setEnabledSecureTransportProtocols(tls.getEnabledSecureTransportProtocols())
-                    .setInitialSettings(
-                            new Http2Settings()
-                                    .setMaxConcurrentStreams(MAX_STREAMS)
-                                    .setMaxHeaderListSize(MAX_HEADER_BYTES + MAX_LINE_BYTES));
-        }
-        return vertx.createHttpServer(options)
-                .requestHandler(this::handle)
-                .invalidRequestHandler(this::handleInvalid)
-                .connectionHandler(connection -> {
-                    Channel channel = ((ConnectionBase) connection).channel();
-                    channel.config().setRecvByteBufAllocator(READS);
-                    opened.accept(connection);
-                    clients.of(channel).speaksHttp();
-                });
-    }
-
-    /** Counts a connection on which nothing was read yet, so that its TLS has limits, too. */
-    public void accepted(Channel channel) {
-        channel.config().setRecvByteBufAllocator(READS);
-        clients.of(channel).begins();
-    }
-
-    /** How many requests have begun and not ended. */
-    public int running() {
-        return meter.running();
-    }
-
-    /** How many answers are on their way out. */
-    public int leaving() {
-        return meter.leaving();
-    }
-
-    /** What is served, each route by the name of its path. */
-    List<Route> routes() {
-        return router.getRoutes();
-    }
-
-    private void handle(HttpServerRequest request) {
-        simplifyHost(request.headers());
-        router.handle(request);
-    }
-
-    /**
-     * Vert.x refuses a Host with a zone or a mapped IPv4 address ({@code [fe80::1%eth0]}, {@code
-     * [::ffff:10.0.0.1]}). Nothing here depends on which it is.
-     */
-    private static void simplifyHost(MultiMap headers) {
-        String host = headers.get(HttpHeaders.HOST);
-        int end = host == null || !host.startsWith("[") ? -1 : host.indexOf(']');
-        if (end > 0 && NetUtil.isValidIpV6Address(host.substring(1, end))) {
-            headers.set(HttpHeaders.HOST, "[::1]" + host.substring(end + 1));
-        }
-    }
-
-    /** Answers what is not HTTP as this server takes it. The connection is closed afterwards. */
-    private void handleInvalid(HttpServerRequest request) {
-        Throwable cause = request.decoderResult().cause();
-        Problem problem =
-                switch (cause) {
-                    case TooLongHttpLineException _ ->
-                            KeyPath.tooLong("the request line", MAX_LINE_BYTES);
-                    case TooLongHttpHeaderException _ ->
-                            Problem.of(
-                                            ProblemCode.HEADERS_TOO_LARGE,
-                                            "the request headers exceed the limit of "
-                                                    + MAX_HEADER_BYTES
-                                                    + " bytes")
-                                    .with("limit", MAX_HEADER_BYTES);
-                    case null, default ->
-                            Problem.badRequest(
-                                    "this is not a well-formed HTTP request: " + reason(cause));
-                };
-        HttpExchange exchange = new HttpExchange(request, ApiOperation.OTHER, audience);
-        exchange.framing().announceEnd();
-        // What is still on its way is read and dropped meanwhile; a close at once would reset the
-        // connection.
-        exchange.context()
-                .owner()
-                .setTimer(LINGER_MILLIS, _ -> exchange.attempt(() -> exchange.problem(problem)));
-    }
-
-    private static String reason(Throwable cause) {
-        String message = cause == null ? null : cause.getMessage();
-        return message == null ? "its request line or a header cannot be parsed" : message;
+    /** Returns an edge that serves every route. */
+    public static HttpEdge create(Vertx vertx, Parts parts) {
+        HttpEdge edge =
+                new HttpEdge(
+                        vertx,
+                        parts.cluster(),
+                        parts.limits(),
+                        parts.maxValueBytes(),
+                        parts.access(),
+                        HEADERS,
+                        parts.meters(),
+                        parts.spans());
+        new RouteTable(vertx, parts, edge.meter(), edge.routes()).register();
+        return edge;
     }
 }

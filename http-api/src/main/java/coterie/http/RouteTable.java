@@ -1,20 +1,20 @@
 package coterie.http;
 
-import static coterie.http.ApiOperation.ADMIN;
-import static coterie.http.ApiOperation.BUCKET_GET;
-import static coterie.http.ApiOperation.BUCKET_PUT;
-import static coterie.http.ApiOperation.LIST;
-import static coterie.http.ApiOperation.LOCK;
-import static coterie.http.ApiOperation.LOCK_GET;
-import static coterie.http.ApiOperation.OTHER;
-import static coterie.http.ApiOperation.SNAPSHOT;
-import static coterie.http.ApiOperation.STATUS;
-import static coterie.http.ApiOperation.STRONG_DELETE;
-import static coterie.http.ApiOperation.STRONG_GET;
-import static coterie.http.ApiOperation.STRONG_PUT;
-import static coterie.http.ApiOperation.TRANSACTION;
-import static coterie.http.Routes.Served.on;
-import static coterie.http.Routes.Served.reads;
+import static coterie.http.edge.ApiOperation.ADMIN;
+import static coterie.http.edge.ApiOperation.BUCKET_GET;
+import static coterie.http.edge.ApiOperation.BUCKET_PUT;
+import static coterie.http.edge.ApiOperation.LIST;
+import static coterie.http.edge.ApiOperation.LOCK;
+import static coterie.http.edge.ApiOperation.LOCK_GET;
+import static coterie.http.edge.ApiOperation.OTHER;
+import static coterie.http.edge.ApiOperation.SNAPSHOT;
+import static coterie.http.edge.ApiOperation.STATUS;
+import static coterie.http.edge.ApiOperation.STRONG_DELETE;
+import static coterie.http.edge.ApiOperation.STRONG_GET;
+import static coterie.http.edge.ApiOperation.STRONG_PUT;
+import static coterie.http.edge.ApiOperation.TRANSACTION;
+import static coterie.http.edge.Routes.Served.on;
+import static coterie.http.edge.Routes.Served.reads;
 import static io.vertx.core.http.HttpMethod.DELETE;
 import static io.vertx.core.http.HttpMethod.GET;
 import static io.vertx.core.http.HttpMethod.PATCH;
@@ -22,11 +22,37 @@ import static io.vertx.core.http.HttpMethod.POST;
 import static io.vertx.core.http.HttpMethod.PUT;
 
 import coterie.console.MemberReports;
+import coterie.http.admin.BackupRoutes;
+import coterie.http.admin.BucketRoutes;
+import coterie.http.admin.ChangeProgress;
+import coterie.http.admin.ClusterRoutes;
+import coterie.http.admin.ConsoleRoutes;
+import coterie.http.admin.MemberRoutes;
+import coterie.http.admin.NodeRoutes;
+import coterie.http.admin.OwnReports;
+import coterie.http.admin.Proposals;
+import coterie.http.admin.RepairRoutes;
+import coterie.http.admin.ReportRoutes;
+import coterie.http.admin.StrongGauges;
+import coterie.http.admin.TokenRoutes;
+import coterie.http.edge.AdmissionControl;
+import coterie.http.edge.ApiOperation;
+import coterie.http.edge.Gate;
+import coterie.http.edge.HttpExchange;
+import coterie.http.edge.Problem;
+import coterie.http.edge.RequestMeter;
+import coterie.http.edge.Routes;
+import coterie.http.keys.ContentReader;
+import coterie.http.keys.KeyRoutes;
+import coterie.http.keys.ListRoute;
+import coterie.http.keys.LockRoutes;
+import coterie.http.keys.StrongAdmission;
+import coterie.http.keys.StrongRoutes;
+import coterie.http.keys.TransactionRoutes;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.lock.GivenTokens;
 import coterie.replication.vertx.LockLoop;
 import io.vertx.core.Vertx;
-import io.vertx.ext.web.Router;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -58,12 +84,11 @@ final class RouteTable {
         this.proposals = new Proposals(parts.cluster(), parts.changes());
     }
 
-    Router router() {
+    void register() {
         values();
         strongKeys();
         cluster();
         node();
-        return routes.router();
     }
 
     private void values() {
@@ -140,7 +165,7 @@ final class RouteTable {
         routes.at("/v1/cluster/cancel", on(POST, ADMIN, whileOpen(members::cancel)));
         routes.at("/v1/cluster/accept-loss", on(POST, ADMIN, whileOpen(members::acceptLoss)));
 
-        TokenRoutes tokens = new TokenRoutes(parts.cluster(), proposals, parts.security());
+        TokenRoutes tokens = new TokenRoutes(parts.cluster(), proposals, parts.access());
         routes.at("/v1/caller", on(GET, STATUS, bare(TokenRoutes::caller)));
         routes.at("/v1/tokens", on(GET, ADMIN, bare(tokens::list)));
         routes.at(
@@ -188,7 +213,18 @@ final class RouteTable {
 
     private void console(RepairRoutes repair) {
         MemberReports members = new MemberReports(parts.reports(), parts.cluster());
-        new OwnReports(vertx, parts, meter, repair).offerTo(members);
+        new OwnReports(
+                        vertx,
+                        parts.cluster(),
+                        parts.status(),
+                        parts.repair(),
+                        parts.strong(),
+                        parts.backups(),
+                        parts.samples(),
+                        parts.gate(),
+                        meter,
+                        repair)
+                .offerTo(members);
         ReportRoutes reports =
                 new ReportRoutes(
                         parts.cluster(), members, vertx.createSharedWorkerExecutor("reports", 1));

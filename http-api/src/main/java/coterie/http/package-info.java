@@ -1,11 +1,9 @@
 /**
- * The API over HTTP: what a client sends becomes a request of the node, what the node answers
- * becomes a status, headers and a body.
+ * Assembles the HTTP API. {@link coterie.http.RouteTable} connects the routes of {@code keys} and
+ * {@code admin} to the {@code edge}.
  *
- * <p>Read {@link coterie.http.HttpApi} (where requests come in), {@link coterie.http.Routes},
- * {@link coterie.http.KeyRoutes} (values), {@link coterie.http.RequestHeaders}, {@link
- * coterie.http.ReadAnswer} and {@link coterie.http.Problem}. Nothing here knows how values are
- * replicated or stored, or how a node is put together.
+ * <p>Nothing here or in those packages knows how values are replicated or stored, or how a node is
+ * assembled.
  */
 @NullMarked
 package coterie.http;

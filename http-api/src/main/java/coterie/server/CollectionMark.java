@@ -1,6 +1,6 @@
 package coterie.server;
 
-import coterie.http.BackupSource;
+import coterie.http.admin.BackupSource;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.vertx.ShardLoop;
 import coterie.storage.lmdb.DurableFile;

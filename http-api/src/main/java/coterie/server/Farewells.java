@@ -1,6 +1,6 @@
 package coterie.server;
 
-import coterie.http.Gate;
+import coterie.http.edge.Gate;
 import coterie.replication.Node;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.cluster.Agreement;

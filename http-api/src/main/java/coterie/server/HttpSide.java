@@ -1,6 +1,6 @@
 package coterie.server;
 
-import coterie.http.HttpApi;
+import coterie.http.edge.HttpEdge;
 import coterie.replication.agreed.HostPort;
 import coterie.replication.vertx.NameLookup;
 import coterie.replication.vertx.ShardLoop;
@@ -32,12 +32,12 @@ final class HttpSide {
     /** How long their clients may then take to receive the answers. */
     private static final Duration RECEIPT_PATIENCE = Duration.ofSeconds(60);
 
-    private final HttpApi api;
+    private final HttpEdge api;
     private final @Nullable ServerSSLOptions tls;
     private final List<HttpServer> servers = new ArrayList<>();
     private final Set<HttpConnection> connections = ConcurrentHashMap.newKeySet();
 
-    HttpSide(HttpApi api, @Nullable ServerSSLOptions tls) {
+    HttpSide(HttpEdge api, @Nullable ServerSSLOptions tls) {
         this.tls = tls;
         this.api = api;
     }

@@ -1,7 +1,7 @@
 package coterie.server;
 
 import coterie.config.Identity;
-import coterie.http.MemberAddresses;
+import coterie.http.admin.MemberAddresses;
 import coterie.replication.Node;
 import coterie.replication.agreed.Address;
 import coterie.replication.agreed.HostPort;

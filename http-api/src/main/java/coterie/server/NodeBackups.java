@@ -3,9 +3,9 @@ package coterie.server;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.consensus.Snapshot;
-import coterie.http.BackupSource;
-import coterie.http.Gate;
-import coterie.http.RepairStatus;
+import coterie.http.admin.BackupSource;
+import coterie.http.admin.RepairStatus;
+import coterie.http.edge.Gate;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.cluster.ClusterView;
 import coterie.ring.ClusterId;

@@ -1,6 +1,6 @@
 package coterie.server;
 
-import coterie.http.RepairStatus;
+import coterie.http.admin.RepairStatus;
 import coterie.replication.Node;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.replication.repair.PeerExchange;

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.config.FileProblem;
 import coterie.consensus.Snapshot;
-import coterie.http.BackupSource;
+import coterie.http.admin.BackupSource;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.agreed.Command;
 import coterie.replication.cluster.Founding;

@@ -3,8 +3,8 @@ package coterie.server;
 import coterie.advice.Sampler;
 import coterie.config.Identity;
 import coterie.config.Settings;
-import coterie.http.Gate;
 import coterie.http.HttpApi;
+import coterie.http.edge.Gate;
 import coterie.replication.Node;
 import coterie.replication.agreed.Address;
 import coterie.replication.api.KeyValueStore;
@@ -129,7 +129,7 @@ public final class Server {
         this.spans = Spans.of(settings.telemetry(), identity.id());
         this.http =
                 new HttpSide(
-                        new HttpApi(vertx, apiParts(clusterId, storage, registry)),
+                        HttpApi.create(vertx, apiParts(clusterId, storage, registry)),
                         security.forClients());
     }
 
@@ -157,7 +157,7 @@ public final class Server {
                 registry,
                 settings.limits().valueBytes(),
                 settings.clients(),
-                settings.security(),
+                settings.security().access(),
                 spans);
     }
 

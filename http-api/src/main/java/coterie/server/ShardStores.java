@@ -1,6 +1,6 @@
 package coterie.server;
 
-import coterie.http.NodeStatus;
+import coterie.http.admin.NodeStatus;
 import coterie.replication.vertx.ShardLoop;
 import coterie.storage.StorageEngine;
 import coterie.storage.StorageStatistics;

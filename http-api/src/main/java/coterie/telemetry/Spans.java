@@ -1,6 +1,5 @@
 package coterie.telemetry;
 
-import coterie.config.TelemetrySettings;
 import coterie.replication.api.Trace;
 import coterie.ring.NodeId;
 import io.opentelemetry.api.trace.Span;

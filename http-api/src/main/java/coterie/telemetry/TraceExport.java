@@ -1,6 +1,5 @@
 package coterie.telemetry;
 
-import coterie.config.TelemetrySettings;
 import coterie.ring.NodeId;
 import io.opentelemetry.api.common.AttributeKey;
 import io.opentelemetry.sdk.autoconfigure.AutoConfiguredOpenTelemetrySdk;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.manual.Page;
+import coterie.text.Quantities;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -3,8 +3,10 @@ package coterie.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import coterie.http.edge.AccessPolicy;
 import coterie.replication.agreed.HostPort;
 import coterie.ring.NodeId;
+import coterie.security.Secrets;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -271,5 +273,18 @@ class SettingsTest {
         assertNoIdentity(flag(Setting.DATA, "d"), "--id is missing");
         assertNoIdentity(serve("n1=h:1").flag(Setting.HTTP, "8101"), "--http", "HOST:PORT");
         assertNoIdentity(serve("n1=h:1").flag(Setting.ZONE, "z".repeat(65)), "--zone");
+    }
+
+    @Test
+    void theSecuritySettingsReachTheApi(@TempDir Path directory) throws IOException {
+        String token = "r".repeat(Secrets.LEAST_LENGTH);
+        Path file = Files.writeString(directory.resolve("token"), token);
+        SettingSources sources =
+                flag(Setting.ROOT_TOKEN_FILE, file.toString()).flag(Setting.LOCAL_HOSTS, "true");
+
+        assertThat(Settings.from(sources).security().access())
+                .isEqualTo(new AccessPolicy(new Secrets(List.of(token)), true, false));
+        assertThat(Settings.defaults().security().access())
+                .isEqualTo(new AccessPolicy(Secrets.NONE, false, false));
     }
 }

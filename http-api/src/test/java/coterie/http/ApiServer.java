@@ -1,10 +1,13 @@
 package coterie.http;
 
 import coterie.advice.Sample;
-import coterie.config.ClientLimits;
-import coterie.config.SecuritySettings;
-import coterie.config.SettingSources;
-import coterie.config.Settings;
+import coterie.http.admin.BackupSource;
+import coterie.http.admin.MemberAddresses;
+import coterie.http.admin.NodeStatus;
+import coterie.http.edge.AccessPolicy;
+import coterie.http.edge.ClientLimits;
+import coterie.http.edge.Gate;
+import coterie.http.edge.HttpEdge;
 import coterie.replication.api.Failure;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.Reports;
@@ -13,6 +16,7 @@ import coterie.ring.ClusterId;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
+import coterie.security.Secrets;
 import coterie.storage.StorageStatistics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
@@ -40,49 +44,50 @@ import org.jspecify.annotations.Nullable;
 /** The API over a fake store, on a free port. */
 public final class ApiServer implements AutoCloseable {
 
-    static final int MAX_VALUE_BYTES = 1_000;
+    public static final int MAX_VALUE_BYTES = 1_000;
 
-    static final int SAMPLES = 60;
+    public static final int SAMPLES = 60;
 
     private static final Sample SAMPLE =
             new Sample(3, 2, List.of(900L, 2_000L, 9_000L), List.of(50L, 400L, 500L), 2);
 
-    final FakeStore store;
-    final FakeRepair repair = new FakeRepair();
-    final Gate gate = new Gate("starting");
-    final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-    final LongAdder bytesRead = new LongAdder();
-    final LongAccumulator longestWrite = new LongAccumulator(Math::max, 0);
+    public final FakeStore store;
+    public final FakeRepair repair = new FakeRepair();
+    public final Gate gate = new Gate("starting");
+    public final PrometheusMeterRegistry registry =
+            new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+    public final LongAdder bytesRead = new LongAdder();
+    public final LongAccumulator longestWrite = new LongAccumulator(Math::max, 0);
 
     /** Whether its one shard has lost its disk. */
-    volatile boolean isStopped;
+    public volatile boolean isStopped;
 
     /** Thrown where the node is asked for its version. */
-    volatile @Nullable Error versionFails;
+    public volatile @Nullable Error versionFails;
 
     private final Vertx vertx = Vertx.vertx();
-    private final HttpApi api;
+    private final HttpEdge api;
     private final int port;
 
-    ApiServer(int members) {
+    public ApiServer(int members) {
         this(members, new FakeStrongKeys());
     }
 
     /** One with these strong keys. */
     public ApiServer(int members, StrongKeys strong) {
-        this(members, strong, limits(10 * MAX_VALUE_BYTES), Settings.defaults().security());
-    }
-
-    /** One that goes by these settings. */
-    ApiServer(SettingSources sources) {
         this(
-                3,
-                new FakeStrongKeys(),
-                Settings.from(sources).clients(),
-                Settings.from(sources).security());
+                members,
+                strong,
+                limits(10 * MAX_VALUE_BYTES),
+                new AccessPolicy(Secrets.NONE, false, false));
     }
 
-    private static ClientLimits limits(long bytes) {
+    /** One with these limits and this access policy. */
+    public ApiServer(ClientLimits limits, AccessPolicy access) {
+        this(3, new FakeStrongKeys(), limits, access);
+    }
+
+    public static ClientLimits limits(long bytes) {
         return new ClientLimits(
                 10_000,
                 10_000,
@@ -93,12 +98,11 @@ public final class ApiServer implements AutoCloseable {
                 Duration.ofMinutes(2));
     }
 
-    private ApiServer(
-            int members, StrongKeys strong, ClientLimits limits, SecuritySettings security) {
+    private ApiServer(int members, StrongKeys strong, ClientLimits limits, AccessPolicy access) {
         this.store = new FakeStore(members);
         gate.open();
         this.api =
-                new HttpApi(
+                HttpApi.create(
                         vertx,
                         new HttpApi.Parts(
                                 store,
@@ -118,7 +122,7 @@ public final class ApiServer implements AutoCloseable {
                                 registry,
                                 MAX_VALUE_BYTES,
                                 limits,
-                                security,
+                                access,
                                 null));
         HttpServer server = api.server(null, this::opened);
         try {
@@ -157,30 +161,30 @@ public final class ApiServer implements AutoCloseable {
                         });
     }
 
-    List<Route> routes() {
-        return api.routes();
+    public List<Route> routes() {
+        return api.routes().router().getRoutes();
     }
 
     public int port() {
         return port;
     }
 
-    RawClient client() {
+    public RawClient client() {
         return new RawClient(port);
     }
 
     /** One request on a connection of its own. */
-    RawClient.Response request(String method, String target, String... headers) {
+    public RawClient.Response request(String method, String target, String... headers) {
         try (RawClient client = client()) {
             return client.request(method, target, headers);
         }
     }
 
-    RawClient.Response put(String target, String body, String... headers) {
+    public RawClient.Response put(String target, String body, String... headers) {
         return send("PUT", target, body, headers);
     }
 
-    RawClient.Response send(String method, String target, String body, String... headers) {
+    public RawClient.Response send(String method, String target, String body, String... headers) {
         try (RawClient client = client()) {
             return client.request(
                     method,

@@ -2,6 +2,8 @@ package coterie.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.http.edge.HttpEdge;
+import coterie.http.keys.ContextTokens;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -9,7 +11,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** What a client can do wrong, and what it is told. */
-class BadInputTest {
+public class BadInputTest {
 
     private static final String LARGE = "x".repeat(ApiServer.MAX_VALUE_BYTES + 1);
 
@@ -25,7 +27,7 @@ class BadInputTest {
         api.close();
     }
 
-    static void assertProblem(
+    public static void assertProblem(
             RawClient.Response response, int status, String code, String... inDetail) {
         assertThat(response.status()).as(response.text()).isEqualTo(status);
         assertThat(response.header("Content-Type")).isEqualTo("application/problem+json");
@@ -207,7 +209,7 @@ class BadInputTest {
         assertThat(api.put("/v1/kv/b/" + "%41".repeat(400), "x").status()).isEqualTo(204);
         RawClient.Response line = api.request("GET", "/v1/kv/b/" + "k".repeat(100_000));
         assertProblem(line, 414, "key-too-long", "the request line", "8192");
-        assertThat(line.json().get("limit").asInt()).isEqualTo(HttpApi.MAX_LINE_BYTES);
+        assertThat(line.json().get("limit").asInt()).isEqualTo(HttpEdge.MAX_LINE_BYTES);
     }
 
     @Test
@@ -215,7 +217,7 @@ class BadInputTest {
         RawClient.Response response =
                 api.request("GET", "/v1/kv/b/k", "X-Large: " + "x".repeat(64 * 1024));
         assertProblem(response, 431, "headers-too-large", "32768");
-        assertThat(response.json().get("limit").asInt()).isEqualTo(HttpApi.MAX_HEADER_BYTES);
+        assertThat(response.json().get("limit").asInt()).isEqualTo(HttpEdge.MAX_HEADER_BYTES);
     }
 
     @Test

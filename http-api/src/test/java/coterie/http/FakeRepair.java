@@ -1,5 +1,6 @@
 package coterie.http;
 
+import coterie.http.admin.RepairStatus;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.ring.NodeId;
 import coterie.storage.HintCount;
@@ -11,16 +12,16 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 /** A node's debt as a test wants it. */
-final class FakeRepair implements RepairStatus {
+public final class FakeRepair implements RepairStatus {
 
-    static final long NOW_MILLIS = 1_795_255_200_123L;
+    public static final long NOW_MILLIS = 1_795_255_200_123L;
 
-    volatile List<HintCount> hints = List.of();
+    public volatile List<HintCount> hints = List.of();
     volatile AntiEntropyStatus round = new AntiEntropyStatus(6, false, 2, 2, 3, 1);
-    volatile Comparisons comparisons = new Comparisons(List.of(), 0, 0);
-    final SortedSet<Owed> owed = new TreeSet<>();
+    public volatile Comparisons comparisons = new Comparisons(List.of(), 0, 0);
+    public final SortedSet<Owed> owed = new TreeSet<>();
 
-    void hint(String target, long hints, long bytes, long ageMillis) {
+    public void hint(String target, long hints, long bytes, long ageMillis) {
         this.hints =
                 List.of(new HintCount(new NodeId(target), hints, bytes, NOW_MILLIS - ageMillis));
     }

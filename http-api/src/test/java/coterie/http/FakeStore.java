@@ -42,39 +42,39 @@ import org.jspecify.annotations.Nullable;
  * A store in memory with the real rules of causality, which answers from a thread of its own, as a
  * shard would.
  */
-final class FakeStore implements KeyValueStore, ClusterView, ClusterChanges {
+public final class FakeStore implements KeyValueStore, ClusterView, ClusterChanges {
 
     /** The members that run the previous release. */
-    volatile List<NodeId> oldMembers = List.of();
+    public volatile List<NodeId> oldMembers = List.of();
 
-    static final NodeId N1 = new NodeId("n1");
+    public static final NodeId N1 = new NodeId("n1");
 
     private final TreeMap<Key, StoredRecord> records = new TreeMap<>();
     private final Counter dots = new Counter();
-    final List<GetRequest> gets = new ArrayList<>();
-    final List<PutRequest> puts = new ArrayList<>();
-    final List<ListRequest> lists = new ArrayList<>();
-    @Nullable ReadOutcome nextRead;
-    @Nullable WriteOutcome nextWrite;
-    @Nullable ListOutcome nextList;
-    @Nullable NodeId standInForSecond;
-    @Nullable Decision nextDecision;
-    volatile @Nullable TransferStatus nextProgress;
-    boolean silent;
+    public final List<GetRequest> gets = new ArrayList<>();
+    public final List<PutRequest> puts = new ArrayList<>();
+    public final List<ListRequest> lists = new ArrayList<>();
+    public @Nullable ReadOutcome nextRead;
+    public @Nullable WriteOutcome nextWrite;
+    public @Nullable ListOutcome nextList;
+    public @Nullable NodeId standInForSecond;
+    public @Nullable Decision nextDecision;
+    public volatile @Nullable TransferStatus nextProgress;
+    public boolean silent;
 
     /** The read, counted from 1, that ends in an exception. */
-    volatile int brokenGet;
+    public volatile int brokenGet;
 
     /** Whether writes end in an exception. */
-    volatile boolean breaksPuts;
+    public volatile boolean breaksPuts;
 
     /** How long a write takes its caller. */
-    volatile long writeNanos;
+    public volatile long writeNanos;
 
     private AgreedState agreed;
     private @Nullable AgreedState ahead;
 
-    FakeStore(int members) {
+    public FakeStore(int members) {
         List<Member> all = new ArrayList<>();
         for (int i = 1; i <= members; i++) {
             all.add(Member.of(new NodeId("n" + i)));
@@ -112,7 +112,7 @@ final class FakeStore implements KeyValueStore, ClusterView, ClusterChanges {
         }
     }
 
-    synchronized Siblings siblings(Key key) {
+    public synchronized Siblings siblings(Key key) {
         StoredRecord record = records.get(key);
         return record == null ? Siblings.NONE : record.siblings();
     }
@@ -230,12 +230,12 @@ final class FakeStore implements KeyValueStore, ClusterView, ClusterChanges {
     }
 
     /** From now on this node is behind: the cluster agrees on this, and it does not hear of it. */
-    synchronized void missNews(Command command) {
+    public synchronized void missNews(Command command) {
         ahead = (ahead == null ? agreed : ahead).apply(command).state();
     }
 
     /** Has a command agreed on at once. */
-    synchronized void agree(Command command) {
+    public synchronized void agree(Command command) {
         agreed = agreed.apply(command).state();
     }
 

@@ -33,11 +33,11 @@ public final class FakeStrongKeys implements StrongKeys {
 
     private final TreeMap<Key, StrongOutcome.Found> values = new TreeMap<>();
     private long writes;
-    final List<StrongRequest> requests = new ArrayList<>();
-    final List<ListRequest> lists = new ArrayList<>();
+    public final List<StrongRequest> requests = new ArrayList<>();
+    public final List<ListRequest> lists = new ArrayList<>();
 
     /** What the next request ends in, whatever it asks for. */
-    @Nullable StrongOutcome next;
+    public @Nullable StrongOutcome next;
 
     final List<TransactionRequest> transactions = new ArrayList<>();
 
@@ -45,10 +45,10 @@ public final class FakeStrongKeys implements StrongKeys {
     public final Queue<TransactionOutcome> decisions = new ConcurrentLinkedQueue<>();
 
     /** What the next snapshot ends in. */
-    @Nullable SnapshotOutcome nextSnapshot;
+    public @Nullable SnapshotOutcome nextSnapshot;
 
     /** What the next listing ends in. */
-    @Nullable ListOutcome nextList;
+    public @Nullable ListOutcome nextList;
 
     @Override
     public synchronized void strong(StrongRequest request, Consumer<StrongOutcome> listener) {

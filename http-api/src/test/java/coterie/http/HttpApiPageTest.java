@@ -2,6 +2,11 @@ package coterie.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.http.admin.BucketRoutes;
+import coterie.http.admin.MemberRoutes;
+import coterie.http.edge.HttpEdge;
+import coterie.http.edge.ProblemCode;
+import coterie.http.keys.ContextTokens;
 import coterie.manual.Page;
 import coterie.replication.agreed.AgreedState;
 import coterie.replication.api.Failure.ReplicaState;
@@ -155,8 +160,8 @@ class HttpApiPageTest {
                         "bucket name", Key.MAX_BUCKET_LENGTH,
                         "key", Key.MAX_KEY_BYTES,
                         "context", ContextTokens.MAX_LENGTH,
-                        "request line", HttpApi.MAX_LINE_BYTES,
-                        "all headers", HttpApi.MAX_HEADER_BYTES,
+                        "request line", HttpEdge.MAX_LINE_BYTES,
+                        "all headers", HttpEdge.MAX_HEADER_BYTES,
                         "bucket properties", BucketRoutes.MAX_BODY_BYTES,
                         "member change", MemberRoutes.MAX_BODY_BYTES,
                         "keys per page", ListRequest.MAX_LIMIT,

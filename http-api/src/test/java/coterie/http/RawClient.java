@@ -18,18 +18,18 @@ import org.jspecify.annotations.Nullable;
  * Speaks HTTP/1.1 byte for byte, so that a test says exactly what goes over the wire. What comes
  * back must be as {@code openapi.json} says.
  */
-final class RawClient implements AutoCloseable {
+public final class RawClient implements AutoCloseable {
 
     private static final int PATIENCE_MILLIS = 20_000;
 
     private final Socket socket;
     private final InputStream in;
 
-    RawClient(int port) {
+    public RawClient(int port) {
         this(port, InetAddress.getLoopbackAddress());
     }
 
-    RawClient(int port, InetAddress from) {
+    public RawClient(int port, InetAddress from) {
         try {
             this.socket = new Socket(InetAddress.getLoopbackAddress(), port, from, 0);
             socket.setSoTimeout(PATIENCE_MILLIS);
@@ -42,14 +42,14 @@ final class RawClient implements AutoCloseable {
 
     /** What came back. Header names are in lower case. */
     @SuppressWarnings("ArrayRecordComponent") // compared by nobody
-    record Response(int status, Map<String, String> headers, byte[] body) {
+    public record Response(int status, Map<String, String> headers, byte[] body) {
 
-        @Nullable String header(String name) {
+        public @Nullable String header(String name) {
             return headers.get(name.toLowerCase(Locale.ROOT));
         }
 
         /** The header, which must be there. */
-        String given(String name) {
+        public String given(String name) {
             String value = header(name);
             if (value == null) {
                 throw new AssertionError("no " + name + " among " + headers);
@@ -57,11 +57,11 @@ final class RawClient implements AutoCloseable {
             return value;
         }
 
-        String text() {
+        public String text() {
             return new String(body, StandardCharsets.UTF_8);
         }
 
-        JsonNode json() {
+        public JsonNode json() {
             try {
                 return new ObjectMapper().readTree(body);
             } catch (IOException e) {
@@ -70,11 +70,11 @@ final class RawClient implements AutoCloseable {
         }
     }
 
-    RawClient send(String head) {
+    public RawClient send(String head) {
         return send(head.getBytes(StandardCharsets.ISO_8859_1));
     }
 
-    RawClient send(byte[] bytes) {
+    public RawClient send(byte[] bytes) {
         try {
             socket.getOutputStream().write(bytes);
             socket.getOutputStream().flush();
@@ -85,7 +85,7 @@ final class RawClient implements AutoCloseable {
     }
 
     /** Ends what this side says; the other may go on. */
-    void endOutput() {
+    public void endOutput() {
         try {
             socket.shutdownOutput();
         } catch (IOException e) {
@@ -93,11 +93,12 @@ final class RawClient implements AutoCloseable {
         }
     }
 
-    Response request(String method, String target, String... headers) {
+    public Response request(String method, String target, String... headers) {
         return request(method, target, null, headers);
     }
 
-    Response request(String method, String target, byte @Nullable [] body, String... headers) {
+    public Response request(
+            String method, String target, byte @Nullable [] body, String... headers) {
         StringBuilder head =
                 new StringBuilder(method + " " + target + " HTTP/1.1\r\nHost: localhost\r\n");
         for (String header : headers) {
@@ -119,7 +120,7 @@ final class RawClient implements AutoCloseable {
         return read(false);
     }
 
-    Response receive() {
+    public Response receive() {
         return read(true);
     }
 
@@ -168,7 +169,7 @@ final class RawClient implements AutoCloseable {
     }
 
     /** Goes away without a word, as a client whose process dies. */
-    void reset() {
+    public void reset() {
         try {
             socket.setSoLinger(true, 0);
             socket.close();

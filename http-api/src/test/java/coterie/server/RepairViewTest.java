@@ -2,7 +2,7 @@ package coterie.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.http.RepairStatus;
+import coterie.http.admin.RepairStatus;
 import coterie.replication.Troupe;
 import coterie.storage.StorageEngine;
 import java.util.ArrayList;

@@ -4,7 +4,7 @@
  *
  * <p>Commands also read the documents of older nodes, so a field that is added must be nullable, a
  * list, or a primitive that may default to zero. States and kinds are strings, because a newer node
- * may know more of them. Nothing here depends on the rest of {@code coterie.http}.
+ * may know more of them. Nothing here depends on the other HTTP packages.
  */
 @NullMarked
 package coterie.http.document;

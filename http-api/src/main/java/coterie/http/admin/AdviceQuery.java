@@ -1,0 +1,62 @@
+package coterie.http.admin;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import coterie.advice.Advice;
+import coterie.http.edge.RequestRefused;
+import coterie.http.edge.RequestTarget;
+import coterie.replication.api.BucketProperties;
+import coterie.replication.cluster.ClusterView;
+import coterie.text.Quantities;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/** Reads what {@code /v1/advice} is asked for. */
+final class AdviceQuery {
+
+    private static final Duration MOST_AFTER = Duration.ofMinutes(1);
+    private static final Pattern DECIMAL = Pattern.compile("[0-9]{1,3}(\\.[0-9]{1,9})?");
+
+    private AdviceQuery() {}
+
+    static Advice.Wish wish(RequestTarget target, ClusterView cluster) {
+        Map<String, byte[]> given = target.parameters(Set.of("n", "after", "fresh", "reads"));
+        return new Advice.Wish(
+                ClusterRoutes.n(cluster, given.get("n"), BucketProperties.DEFAULT),
+                afterMillis(text(given, "after", "0ms")),
+                percent("fresh", text(given, "fresh", "99")),
+                percent("reads", text(given, "reads", "50")));
+    }
+
+    private static String text(Map<String, byte[]> given, String name, String otherwise) {
+        byte[] value = given.get(name);
+        return value == null ? otherwise : new String(value, UTF_8);
+    }
+
+    private static long afterMillis(String text) {
+        try {
+            Duration after = Quantities.time(text);
+            if (after.compareTo(MOST_AFTER) > 0) {
+                throw new IllegalArgumentException("is above 60s");
+            }
+            return after.toMillis();
+        } catch (IllegalArgumentException e) {
+            throw RequestRefused.badRequest(
+                    "query parameter after '" + text + "' " + e.getMessage());
+        }
+    }
+
+    private static double percent(String name, String text) {
+        if (!DECIMAL.matcher(text).matches() || Double.parseDouble(text) > 100) {
+            throw RequestRefused.badRequest(
+                    "query parameter "
+                            + name
+                            + " is '"
+                            + text
+                            + "', but must be a percentage from 0 to 100, such as 99.9");
+        }
+        return Double.parseDouble(text);
+    }
+}

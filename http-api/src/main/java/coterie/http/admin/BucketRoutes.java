@@ -1,0 +1,191 @@
+package coterie.http.admin;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import coterie.http.edge.BodyReader;
+import coterie.http.edge.HeaderValues;
+import coterie.http.edge.HttpExchange;
+import coterie.http.edge.Json;
+import coterie.http.edge.KeyPath;
+import coterie.http.edge.Problem;
+import coterie.http.edge.RequestRefused;
+import coterie.http.edge.RequestTarget;
+import coterie.replication.agreed.Command;
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.BucketProperties.Conflict;
+import coterie.replication.api.Count;
+import coterie.replication.api.Quorum;
+import coterie.replication.cluster.ClusterView;
+import coterie.storage.StoredRecord;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** {@code /v1/buckets/{bucket}}: the properties of a bucket, on which the members agree. */
+public final class BucketRoutes {
+
+    /** The most bytes of a bucket's properties as they are sent. */
+    public static final int MAX_BODY_BYTES = 4_096;
+
+    private static final String EARLIER_N = "Coterie-Earlier-N";
+    private static final String PATH = "/v1/buckets/";
+    private static final List<String> MEMBERS = List.of("n", "r", "w", "quorum", "conflict");
+
+    private final ClusterView cluster;
+    private final Proposals proposals;
+
+    public BucketRoutes(ClusterView cluster, Proposals proposals) {
+        this.cluster = cluster;
+        this.proposals = proposals;
+    }
+
+    /** What is agreed on, as far as this node knows. */
+    public void get(HttpExchange exchange, RequestTarget target) {
+        target.parameters(Set.of());
+        BucketProperties properties = cluster.agreed().bucket(bucket(target));
+        List<String> earlier =
+                properties.earlierN().values().stream().map(String::valueOf).toList();
+        if (!earlier.isEmpty()) {
+            exchange.header(EARLIER_N, String.join(", ", earlier));
+        }
+        exchange.json(200, document(properties));
+    }
+
+    private static String bucket(RequestTarget target) {
+        return KeyPath.bucket(target.path(), PATH.length(), target.path().length());
+    }
+
+    public static Map<String, Object> document(BucketProperties properties) {
+        Map<String, Object> document = new LinkedHashMap<>();
+        document.put("n", properties.n());
+        document.put("r", count(properties.r()));
+        document.put("w", count(properties.w()));
+        document.put("quorum", Json.label(properties.kind()));
+        document.put("conflict", Json.label(properties.conflict()));
+        return document;
+    }
+
+    private static Object count(Count count) {
+        return switch (count) {
+            case Count.Exactly exactly -> exactly.value();
+            case Count.Word word -> Json.label(word);
+        };
+    }
+
+    /** Has other properties agreed on. */
+    public void put(HttpExchange exchange, RequestTarget target) {
+        boolean forgets = forgets(target);
+        String bucket = bucket(target);
+        long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
+        BodyReader.read(
+                exchange,
+                MAX_BODY_BYTES,
+                body ->
+                        set(
+                                exchange,
+                                new Command.SetBucket(
+                                        bucket,
+                                        properties(Json.object(body), cluster.claimants()),
+                                        forgets),
+                                timeoutNanos));
+    }
+
+    /**
+     * Until the copies are agreed on there is nothing to forget, and a member may not know the
+     * command.
+     */
+    private boolean forgets(RequestTarget target) {
+        byte[] given = target.parameters(Set.of("forget")).get("forget");
+        if (given != null && !new String(given, UTF_8).equals("earlier-n")) {
+            throw RequestRefused.badRequest(
+                    "forget is '" + new String(given, UTF_8) + "', but must be earlier-n");
+        }
+        return given != null && cluster.agreed().strong().areAgreed();
+    }
+
+    private void set(HttpExchange exchange, Command.SetBucket command, long timeoutNanos) {
+        proposals.propose(
+                exchange,
+                command,
+                timeoutNanos,
+                "the bucket",
+                _ -> exchange.json(200, document(command.properties())));
+    }
+
+    /** What is left out takes its default. */
+    public static BucketProperties properties(JsonNode document, int members) {
+        for (Map.Entry<String, JsonNode> member : document.properties()) {
+            if (!MEMBERS.contains(member.getKey())) {
+                throw RequestRefused.badRequest(
+                        "the body has '"
+                                + member.getKey()
+                                + "', but a bucket has only the properties "
+                                + MEMBERS);
+            }
+        }
+        BucketProperties defaults = BucketProperties.DEFAULT;
+        JsonNode n = document.get("n");
+        if (n != null && !n.isInt()) {
+            throw wrong("n", n, "a number from 1 to " + StoredRecord.MAX_COPIES);
+        }
+        int replicas = n == null ? defaults.n() : n.intValue();
+        Count r = count(document, "r", defaults.r());
+        Count w = count(document, "w", defaults.w());
+        Quorum.Kind kind =
+                choice(
+                        document,
+                        "quorum",
+                        defaults.kind(),
+                        List.of(Quorum.Kind.SLOPPY, Quorum.Kind.STRICT));
+        Conflict conflict =
+                choice(
+                        document,
+                        "conflict",
+                        defaults.conflict(),
+                        List.of(Conflict.SIBLINGS, Conflict.LAST_WRITE_WINS));
+        try {
+            return new BucketProperties(replicas, r, w, kind, conflict);
+        } catch (IllegalArgumentException e) {
+            throw new RequestRefused(
+                    Problem.invalidQuorum(
+                            String.valueOf(e.getMessage()), replicas, count(r), count(w), members));
+        }
+    }
+
+    private static Count count(JsonNode document, String name, Count standard) {
+        JsonNode given = document.get(name);
+        if (given == null) {
+            return standard;
+        }
+        if (given.isInt()) {
+            return new Count.Exactly(given.intValue());
+        }
+        for (Count.Word word : Count.Word.values()) {
+            if (given.isTextual() && given.textValue().equals(count(word))) {
+                return word;
+            }
+        }
+        throw wrong(name, given, "a number from 1 to n, one, quorum or all");
+    }
+
+    private static <E extends Enum<E>> E choice(
+            JsonNode document, String name, E standard, List<E> choices) {
+        JsonNode given = document.get(name);
+        if (given == null) {
+            return standard;
+        }
+        for (E choice : choices) {
+            if (given.isTextual() && given.textValue().equals(Json.label(choice))) {
+                return choice;
+            }
+        }
+        List<String> allowed = choices.stream().map(Json::label).toList();
+        throw wrong(name, given, String.join(" or ", allowed));
+    }
+
+    private static RequestRefused wrong(String name, JsonNode given, String allowed) {
+        return RequestRefused.badRequest(name + " is " + given + ", but must be " + allowed);
+    }
+}

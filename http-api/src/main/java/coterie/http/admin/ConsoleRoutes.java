@@ -1,0 +1,56 @@
+package coterie.http.admin;
+
+import coterie.console.ConsoleFile;
+import coterie.http.edge.BrowserGuard;
+import coterie.http.edge.HeaderValues;
+import coterie.http.edge.HttpExchange;
+import coterie.http.edge.Problem;
+import coterie.http.edge.RequestRefused;
+import coterie.http.edge.RequestTarget;
+import io.vertx.core.http.HttpHeaders;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code /} and {@code /console}: the page's files, which need no token since they hold no data.
+ */
+public final class ConsoleRoutes {
+
+    private static final String OWN_FILES_ALONE =
+            "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
+                    + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'";
+
+    private static final Pattern TAKES_GZIP =
+            Pattern.compile("(?i)\\bgzip\\b(?!\\s*;\\s*q=0(\\.0*)?\\s*(,|$))");
+
+    private ConsoleRoutes() {}
+
+    public static void file(HttpExchange exchange, RequestTarget target) {
+        target.parameters(Set.of());
+        String path = target.path();
+        String name =
+                path.equals("/") ? ConsoleFile.PAGE : path.substring(path.lastIndexOf('/') + 1);
+        exchange.afterBlocking(() -> ConsoleFile.named(name), file -> send(exchange, path, file));
+    }
+
+    private static void send(HttpExchange exchange, String path, @Nullable ConsoleFile file) {
+        if (file == null) {
+            throw new RequestRefused(Problem.notFound("the console has no file '" + path + "'"));
+        }
+        String encodings = HeaderValues.listed(exchange, HttpHeaders.ACCEPT_ENCODING);
+        boolean packs = encodings != null && TAKES_GZIP.matcher(encodings).find();
+        String tag = "\"" + file.digest() + (packs ? "-gzip\"" : "\"");
+        exchange.tag(tag)
+                .header(HttpHeaders.VARY, HttpHeaders.ACCEPT_ENCODING)
+                .header(BrowserGuard.POLICY, OWN_FILES_ALONE);
+        if (HeaderValues.isKnown(exchange, tag)) {
+            exchange.end(304);
+        } else if (packs) {
+            exchange.header(HttpHeaders.CONTENT_ENCODING, "gzip")
+                    .end(200, file.contentType(), file.packed());
+        } else {
+            exchange.end(200, file.contentType(), file.plain());
+        }
+    }
+}

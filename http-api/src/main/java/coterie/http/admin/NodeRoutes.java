@@ -1,0 +1,184 @@
+package coterie.http.admin;
+
+import coterie.http.document.NodeDocument;
+import coterie.http.edge.Gate;
+import coterie.http.edge.HttpExchange;
+import coterie.http.edge.Problem;
+import coterie.http.edge.RequestMeter;
+import coterie.ring.NodeId;
+import coterie.storage.StorageStatistics;
+import coterie.telemetry.Meters;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.vertx.core.http.HttpHeaders;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.ToDoubleFunction;
+
+/** {@code /v1/node}, {@code /health} and {@code /metrics}: how this node is. */
+public final class NodeRoutes {
+
+    private static final CharSequence METRICS_TYPE =
+            HttpHeaders.createOptimized("text/plain; version=0.0.4; charset=utf-8");
+
+    private final NodeId self;
+    private final NodeStatus status;
+    private final RepairRoutes repair;
+    private final StrongGauges strong;
+    private final Gate gate;
+    private final RequestMeter meter;
+    private final PrometheusMeterRegistry registry;
+    private final Meters meters;
+    private final List<String> counters = new ArrayList<>();
+    private volatile List<StorageStatistics> latest = List.of();
+
+    public NodeRoutes(
+            NodeId self,
+            NodeStatus status,
+            RepairRoutes repair,
+            StrongGauges strong,
+            Gate gate,
+            RequestMeter meter,
+            PrometheusMeterRegistry registry) {
+        this.self = self;
+        this.status = status;
+        this.repair = repair;
+        this.strong = strong;
+        this.gate = gate;
+        this.meter = meter;
+        this.registry = registry;
+        this.meters = new Meters(registry);
+        strong.show(meters);
+        gauge("coterie.storage.keys", "Records, including tombstones", StorageStatistics::keys);
+        gauge("coterie.storage.used.bytes", "Bytes of pages in use", StorageStatistics::usedBytes);
+        gauge(
+                "coterie.storage.map.bytes",
+                "The size of LMDB's memory maps",
+                StorageStatistics::mapBytes);
+        counter("coterie.storage.reads", "Reads served since start", StorageStatistics::reads);
+        counter(
+                "coterie.storage.updates",
+                "Updates made durable since start",
+                StorageStatistics::updates);
+        counter(
+                "coterie.storage.commits",
+                "Transactions committed since start",
+                StorageStatistics::commits);
+        counter(
+                "coterie.storage.damaged.records",
+                "Records with a wrong checksum",
+                StorageStatistics::damagedRecords);
+        counter(
+                "coterie.storage.diverged.updates",
+                "Merges that conflicted with the stored record",
+                StorageStatistics::divergedUpdates);
+        gauge(
+                "coterie.storage.queued.updates",
+                "Updates waiting for the writer",
+                StorageStatistics::queuedUpdates);
+        gauge(
+                "coterie.storage.full.shards",
+                "Shards that reject writes because the disk is full",
+                shard -> shard.full() ? 1 : 0);
+        gauge(
+                "coterie.storage.stopped.shards",
+                "Shards that stopped after a disk failure",
+                shard -> shard.stopped() ? 1 : 0);
+        meters.gauge(
+                "coterie.ready",
+                "1 while the node accepts requests for values",
+                () -> gate.closedBecause() == null ? 1 : 0);
+    }
+
+    private void gauge(String name, String description, ToDoubleFunction<StorageStatistics> value) {
+        meters.gauge(name, description, () -> sum(latest, value));
+    }
+
+    /**
+     * Registers a counter. Version 0.1.0 exported it without {@code _total}, so both names are
+     * exported.
+     */
+    private void counter(
+            String name, String description, ToDoubleFunction<StorageStatistics> value) {
+        meters.counter(name, description, () -> sum(latest, value));
+        counters.add(name.replace('.', '_'));
+    }
+
+    /** The node in numbers. */
+    public void node(HttpExchange exchange) {
+        status.storage(shards -> repair.refresh(exchange, () -> exchange.json(200, node(shards))));
+    }
+
+    private NodeDocument node(List<StorageStatistics> shards) {
+        return new NodeDocument(
+                self.value(),
+                status.version(),
+                ProcessHandle.current().pid(),
+                status.uptime().toSeconds(),
+                gate.closedBecause() == null,
+                storage(shards),
+                meter.served(),
+                repair.targets(),
+                repair.unverified(),
+                repair.comparisons(),
+                strong.document(registry));
+    }
+
+    private static NodeDocument.Storage storage(List<StorageStatistics> shards) {
+        return new NodeDocument.Storage(
+                sum(shards, StorageStatistics::keys),
+                sum(shards, StorageStatistics::usedBytes),
+                sum(shards, StorageStatistics::mapBytes),
+                sum(shards, StorageStatistics::reads),
+                sum(shards, StorageStatistics::updates),
+                sum(shards, StorageStatistics::commits),
+                sum(shards, StorageStatistics::damagedRecords),
+                sum(shards, StorageStatistics::divergedUpdates),
+                shards.stream().anyMatch(StorageStatistics::full),
+                shards.size());
+    }
+
+    private static long sum(
+            List<StorageStatistics> shards, ToDoubleFunction<StorageStatistics> value) {
+        return (long) shards.stream().mapToDouble(value).sum();
+    }
+
+    public void live(HttpExchange exchange) {
+        exchange.json(200, Map.of("status", "live"));
+    }
+
+    public void ready(HttpExchange exchange) {
+        String reason = gate.closedBecause();
+        if (reason == null) {
+            exchange.json(200, Map.of("status", "ready"));
+        } else {
+            exchange.problem(Problem.notReady(reason));
+        }
+    }
+
+    /** In Prometheus' text format; written on a worker, since it takes a few milliseconds. */
+    public void metrics(HttpExchange exchange) {
+        status.storage(shards -> {
+            latest = shards;
+            repair.refresh(exchange, () -> scrape(exchange));
+        });
+    }
+
+    private void scrape(HttpExchange exchange) {
+        exchange.afterBlocking(
+                () -> text().getBytes(StandardCharsets.UTF_8),
+                text -> exchange.end(200, METRICS_TYPE, text));
+    }
+
+    private String text() {
+        String text = registry.scrape();
+        StringBuilder all = new StringBuilder(text);
+        for (String old : counters) {
+            text.lines()
+                    .filter(line -> line.contains(old + "_total "))
+                    .forEach(line -> all.append(line.replace(old + "_total", old)).append('\n'));
+        }
+        return all.toString();
+    }
+}

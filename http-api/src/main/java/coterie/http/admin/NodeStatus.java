@@ -1,0 +1,26 @@
+package coterie.http.admin;
+
+import coterie.storage.StorageStatistics;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** What the node tells of itself. Safe to call from any thread. */
+public interface NodeStatus {
+
+    /** The version of this build. */
+    String version();
+
+    /** How long the node has run. */
+    Duration uptime();
+
+    /** The size of the data directory in bytes. Blocks. */
+    long diskBytes() throws IOException;
+
+    /** The usable bytes of the file system that contains the data directory. Blocks. */
+    long freeBytes() throws IOException;
+
+    /** Asks every storage shard for its counts; the listener is called on any thread, once. */
+    void storage(Consumer<List<StorageStatistics>> listener);
+}

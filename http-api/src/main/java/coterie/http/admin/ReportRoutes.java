@@ -1,0 +1,181 @@
+package coterie.http.admin;
+
+import coterie.advice.Advice;
+import coterie.advice.Tolerance;
+import coterie.console.LoadReport;
+import coterie.console.MemberReports;
+import coterie.console.MemberReports.Answer;
+import coterie.console.Safety;
+import coterie.console.SafetyReport;
+import coterie.console.StorageReport;
+import coterie.http.document.BucketsDocument;
+import coterie.http.document.BucketsDocument.Bucket;
+import coterie.http.edge.HttpExchange;
+import coterie.http.edge.Json;
+import coterie.http.edge.RequestTarget;
+import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.Credential;
+import coterie.replication.agreed.Grant;
+import coterie.replication.api.BucketProperties;
+import coterie.replication.cluster.ClusterView;
+import coterie.ring.NodeId;
+import io.vertx.core.WorkerExecutor;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What is put together from all members' reports: safety, load, the names of buckets, advice.
+ *
+ * @param worker one thread, so that this never takes more than a core or holds up the metrics; the
+ *     limit of requests bounds its queue
+ */
+public record ReportRoutes(ClusterView cluster, MemberReports reports, WorkerExecutor worker) {
+
+    private record NodeLoad(String id, String state, @Nullable LoadReport load) {}
+
+    private record NodeStorage(String id, String state, @Nullable StorageReport storage) {}
+
+    private record BucketName(String name, boolean strong) {}
+
+    /** Answers with a document that a worker makes of the reports. */
+    private <T> void answer(
+            HttpExchange exchange,
+            MemberReports.Topic<T> topic,
+            Function<SortedMap<NodeId, Answer<T>>, Object> document) {
+        reports.gather(
+                topic,
+                answers ->
+                        worker.executeBlocking(
+                                        () -> Json.bytes(document.apply(answers.get())), false)
+                                .onComplete(
+                                        bytes ->
+                                                exchange.onLoop(() ->
+                                                        exchange.end(
+                                                                200,
+                                                                HttpExchange.JSON_TYPE,
+                                                                bytes)),
+                                        failure ->
+                                                exchange.onLoop(() -> exchange.failed(failure))));
+    }
+
+    public void safety(HttpExchange exchange) {
+        answer(
+                exchange,
+                SafetyReport.TOPIC,
+                answers -> Safety.of(cluster.ring(), copies(), answers));
+    }
+
+    private SortedSet<Integer> copies() {
+        AgreedState agreed = cluster.agreed();
+        SortedSet<Integer> copies = new TreeSet<>(Set.of(BucketProperties.DEFAULT.n()));
+        agreed.buckets().values().forEach(bucket -> copies.add(bucket.n()));
+        if (agreed.strong().areInUse()) {
+            copies.add(agreed.strong().copies());
+        }
+        return copies;
+    }
+
+    public void load(HttpExchange exchange) {
+        answer(
+                exchange,
+                LoadReport.TOPIC,
+                answers -> {
+                    List<NodeLoad> nodes = new ArrayList<>();
+                    answers.forEach((id, answer) ->
+                            nodes.add(
+                                    new NodeLoad(id.value(), answer.stateName(), answer.report())));
+                    return Map.of("nodes", nodes);
+                });
+    }
+
+    public void storage(HttpExchange exchange) {
+        answer(
+                exchange,
+                StorageReport.TOPIC,
+                answers -> {
+                    List<NodeStorage> nodes = new ArrayList<>();
+                    answers.forEach((id, answer) ->
+                            nodes.add(
+                                    new NodeStorage(
+                                            id.value(), answer.stateName(), answer.report())));
+                    return Map.of("nodes", nodes);
+                });
+    }
+
+    /** The buckets that the caller may read. */
+    public void buckets(HttpExchange exchange) {
+        Credential caller = exchange.report().caller();
+        answer(exchange, OwnReports.BUCKETS, answers -> buckets(answers.values(), caller));
+    }
+
+    private Object buckets(Collection<Answer<OwnReports.BucketNames>> answers, Credential caller) {
+        SortedSet<BucketName> buckets =
+                new TreeSet<>(
+                        Comparator.comparing(BucketName::name).thenComparing(BucketName::strong));
+        cluster.agreed()
+                .buckets()
+                .keySet()
+                .forEach(name -> buckets.add(new BucketName(name, false)));
+        boolean isComplete = true;
+        for (Answer<OwnReports.BucketNames> answer : answers) {
+            OwnReports.BucketNames names = answer.report();
+            isComplete &= names != null && names.complete();
+            if (names != null) {
+                names.ordinary().forEach(name -> buckets.add(new BucketName(name, false)));
+                names.strong().forEach(name -> buckets.add(new BucketName(name, true)));
+            }
+        }
+        buckets.removeIf(bucket -> !caller.may(Grant.Role.READ, bucket.name()));
+        return new BucketsDocument(buckets.stream().map(this::withProperties).toList(), isComplete);
+    }
+
+    private Bucket withProperties(BucketName bucket) {
+        return new Bucket(
+                bucket.name(),
+                bucket.strong(),
+                bucket.strong()
+                        ? null
+                        : BucketRoutes.document(cluster.agreed().bucket(bucket.name())));
+    }
+
+    /** The default setting first, then those of the buckets that the caller may read. */
+    private List<Tolerance> settingsInUse(Credential caller) {
+        int members = cluster.claimants();
+        Stream<BucketProperties> configured =
+                cluster.agreed().buckets().entrySet().stream()
+                        .filter(bucket -> caller.may(Grant.Role.READ, bucket.getKey()))
+                        .map(Map.Entry::getValue);
+        return Stream.concat(Stream.of(BucketProperties.DEFAULT), configured)
+                .map(bucket -> Tolerance.of(bucket, members))
+                .toList();
+    }
+
+    public void advice(HttpExchange exchange, RequestTarget target) {
+        Advice.Wish wish = AdviceQuery.wish(target, cluster);
+        Credential caller = exchange.report().caller();
+        answer(
+                exchange,
+                OwnReports.SAMPLES,
+                answers ->
+                        Advice.of(
+                                wish,
+                                answers.values().stream()
+                                        .map(Answer::report)
+                                        .filter(Objects::nonNull)
+                                        .flatMap(Arrays::stream)
+                                        .toList(),
+                                settingsInUse(caller)));
+    }
+}

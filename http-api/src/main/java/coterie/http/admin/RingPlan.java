@@ -1,0 +1,95 @@
+package coterie.http.admin;
+
+import coterie.http.document.ChangeDocument;
+import coterie.http.document.PlanDocument;
+import coterie.http.edge.Json;
+import coterie.replication.agreed.AgreedState;
+import coterie.replication.api.BucketProperties;
+import coterie.ring.Membership;
+import coterie.ring.Movement;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.ring.Ring;
+import coterie.ring.RingChange;
+import coterie.ring.Transfer;
+import coterie.ring.Undertaking;
+import coterie.storage.StorageStatistics;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Computes what a ring change moves. */
+final class RingPlan {
+
+    private RingPlan() {}
+
+    /** The name of the step that the membership is at. */
+    static String step(Membership membership) {
+        Undertaking underWay = membership.undertaking();
+        return underWay == null ? "settled" : Json.label(underWay.step());
+    }
+
+    /**
+     * What a change that was granted moves.
+     *
+     * @param before what was agreed on before
+     * @param after what is now
+     * @param self whose storage the estimate rests on
+     * @param storage what it holds
+     */
+    static PlanDocument of(
+            RingChange change,
+            AgreedState before,
+            AgreedState after,
+            NodeId self,
+            List<StorageStatistics> storage) {
+        Membership membership = after.membership();
+        Undertaking underWay = membership.undertaking();
+        Ring from = underWay == null ? before.membership().ring() : membership.ring();
+        Ring to = underWay == null ? membership.ring() : underWay.next();
+        int n = Math.min(BucketProperties.DEFAULT.n(), from.claimingMembers());
+        Movement movement = Movement.between(from, to, n);
+        int copies = movement.copies().size();
+        return new PlanDocument(
+                membership.epoch().value(),
+                ChangeDocument.of(change),
+                step(membership),
+                false,
+                new PlanDocument.Cost(
+                        n,
+                        movement.partitions(),
+                        movement.fewestPartitions(),
+                        copies,
+                        bytes(copies, from, n, self, storage)),
+                movement.copies().stream().map(RingPlan::move).toList());
+    }
+
+    /** A change that is being undone moves nothing: whoever had the partitions has them still. */
+    static PlanDocument ofCancelling(AgreedState before, AgreedState after) {
+        Undertaking undone = before.membership().undertaking();
+        ChangeDocument change = undone == null ? null : ChangeDocument.of(undone.change());
+        Membership now = after.membership();
+        return new PlanDocument(now.epoch().value(), change, step(now), true, null, List.of());
+    }
+
+    private static PlanDocument.Move move(Transfer copy) {
+        return new PlanDocument.Move(
+                copy.partition().value(), copy.from().value(), copy.to().value());
+    }
+
+    /**
+     * As many copies as this node's own are on average; null where it has none to go by. What it
+     * holds for others counts little, and is left out.
+     */
+    private static @Nullable Long bytes(
+            int copies, Ring ring, int n, NodeId self, List<StorageStatistics> storage) {
+        long held = 0;
+        for (PartitionId partition : ring.partitioner().all()) {
+            held += ring.preferenceList(partition, n).isPrimary(self) ? 1 : 0;
+        }
+        long used = 0;
+        for (StorageStatistics shard : storage) {
+            used += Math.max(0, shard.usedBytes() - shard.hintBytes());
+        }
+        return held == 0 ? null : (long) ((double) used / held * copies);
+    }
+}

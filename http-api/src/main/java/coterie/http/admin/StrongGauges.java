@@ -1,0 +1,50 @@
+package coterie.http.admin;
+
+import coterie.http.document.NodeDocument;
+import coterie.replication.agreed.StrongTerms;
+import coterie.replication.api.StrongKeys;
+import coterie.replication.cluster.ClusterView;
+import coterie.telemetry.Meters;
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.MeterRegistry;
+
+/** Shows what strong keys wait for at this node, as metrics and in {@code /v1/node}. */
+public record StrongGauges(ClusterView cluster, StrongKeys keys) {
+
+    void show(Meters meters) {
+        meters.gauge(
+                "coterie.strong.waiting.keys",
+                "Keys whose requests wait for more replicas",
+                () -> keys.strongStatus().waitingKeys());
+        meters.gauge(
+                "coterie.strong.unrepaired.keys",
+                "Keys that the last sweep could not repair",
+                () -> keys.strongStatus().unrepairedKeys());
+        meters.gauge(
+                "coterie.strong.learning.partitions",
+                "Partitions whose keys remain to be fetched",
+                () -> keys.strongStatus().learningPartitions());
+        meters.gauge(
+                "coterie.strong.lost.partitions",
+                "Partitions with too few remaining replicas",
+                () -> keys.strongStatus().lostPartitions());
+    }
+
+    NodeDocument.Strong document(MeterRegistry registry) {
+        StrongTerms terms = cluster.agreed().strong();
+        return new NodeDocument.Strong(
+                terms.areInUse(),
+                terms.copies(),
+                count(registry, "strong-round"),
+                count(registry, "strong-second-round"),
+                count(registry, "strong-ballot-refused"),
+                count(registry, "strong-outcome-unknown"),
+                keys.strongStatus());
+    }
+
+    private static long count(MeterRegistry registry, String event) {
+        FunctionCounter counter =
+                registry.find("coterie.events").tag("event", event).functionCounter();
+        return counter == null ? 0 : (long) counter.count();
+    }
+}

@@ -1,0 +1,75 @@
+package coterie.http.edge;
+
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How much of something is in use, of the node's limit or of one client's part of it. Safe from any
+ * thread.
+ */
+final class Allowance {
+
+    private final String what;
+    private final long limit;
+    private final @Nullable Allowance whole;
+    private final AtomicLong used = new AtomicLong();
+
+    /**
+     * @param what is counted, for problems
+     */
+    Allowance(String what, long limit) {
+        this(what, limit, null);
+    }
+
+    private Allowance(String what, long limit, @Nullable Allowance whole) {
+        this.what = what;
+        this.limit = limit;
+        this.whole = whole;
+    }
+
+    /** A client's part; what it takes counts here, too. */
+    Allowance part(int percent, long least) {
+        return new Allowance(what, Math.max(least, (long) (limit * (percent / 100.0))), this);
+    }
+
+    /** Takes so much, or nothing; returns why not, or null. */
+    @Nullable Problem tryTake(long amount) {
+        Problem refusal =
+                used.addAndGet(amount) > limit
+                        ? refusal()
+                        : whole == null ? null : whole.tryTake(amount);
+        if (refusal != null) {
+            used.addAndGet(-amount);
+        }
+        return refusal;
+    }
+
+    /** Takes what is in use already, whatever the limit. */
+    void take(long amount) {
+        used.addAndGet(amount);
+        if (whole != null) {
+            whole.take(amount);
+        }
+    }
+
+    void giveBack(long amount) {
+        take(-amount);
+    }
+
+    long limit() {
+        return limit;
+    }
+
+    long used() {
+        return used.get();
+    }
+
+    private Problem refusal() {
+        String who = whole == null ? "the node" : "this client's address";
+        return Problem.of(
+                        ProblemCode.OVERLOADED,
+                        who + " has reached its limit of " + what + "; try again later")
+                .with("limit", limit)
+                .withHeader("Retry-After", "1");
+    }
+}

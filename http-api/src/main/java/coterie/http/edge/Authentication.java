@@ -1,0 +1,184 @@
+package coterie.http.edge;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import coterie.replication.agreed.Credential;
+import coterie.replication.agreed.Grant;
+import coterie.replication.cluster.ClusterView;
+import coterie.security.Secrets;
+import coterie.security.TokenRotation;
+import coterie.security.Tokens;
+import coterie.telemetry.Meters;
+import io.micrometer.core.instrument.Counter;
+import io.vertx.core.Vertx;
+import io.vertx.core.WorkerExecutor;
+import io.vertx.core.http.HttpHeaders;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+
+/**
+ * Finds out who asks: by the token, else by the certificate, else it is anonymous. Safe from any
+ * thread.
+ */
+public final class Authentication {
+
+    /** The first refusal of an address waits so long, and each further one twice as long. */
+    static final long FIRST_DELAY_MILLIS = 50;
+
+    private static final int MOST_DOUBLINGS = 6;
+    private static final int MOST_ADDRESSES = 10_000;
+
+    /**
+     * An address that has failed more often than it takes to reach the longest delay gets one run
+     * of bcrypt in this time.
+     */
+    private static final Duration BETWEEN_GUESSES = Duration.ofSeconds(1);
+
+    private static final String BEARER = "Bearer ";
+
+    /** A proxy with a login of its own passes the client's credentials on. */
+    private static final Pattern OF_A_PROXY = Pattern.compile("(?i)(Basic|Digest|Negotiate|NTLM) ");
+
+    private static final List<Grant> EVERYTHING = List.of(new Grant(Grant.Role.ADMIN, Grant.ALL));
+    private static final Credential EVERYBODY =
+            new Credential(Credential.ANONYMOUS, "", EVERYTHING);
+    public static final Credential ROOT = new Credential("root-token-file", "", EVERYTHING);
+
+    private final ClusterView cluster;
+    private final Secrets rootTokens;
+    private final WorkerExecutor hashing;
+    private final Tokens tokens = new Tokens();
+    private final Counter refusals;
+    private final Cache<String, Integer> failures = byAddress(Duration.ofMinutes(1));
+    private final Cache<String, Boolean> justGuessed = byAddress(BETWEEN_GUESSES);
+
+    Authentication(Vertx vertx, ClusterView cluster, Secrets rootTokens, Meters meters) {
+        this.cluster = cluster;
+        this.rootTokens = rootTokens;
+        // One thread, so that guesses never take more than a core; the limit of requests bounds its
+        // queue.
+        this.hashing = vertx.createSharedWorkerExecutor("bcrypt", 1);
+        this.refusals =
+                meters.counter(
+                        "coterie.http.wrong.tokens",
+                        "Requests with an invalid or revoked access token");
+    }
+
+    private static <V> Cache<String, V> byAddress(Duration memory) {
+        return Caffeine.newBuilder()
+                .executor(Runnable::run)
+                .maximumSize(MOST_ADDRESSES)
+                .expireAfterWrite(memory)
+                .build();
+    }
+
+    /** Tells who asks, at once or later on the request's loop, or refuses the request. */
+    void identify(HttpExchange exchange, Consumer<Credential> known) {
+        Map<String, Credential> all = cluster.agreed().credentials();
+        if (all.isEmpty() && rootTokens.isEmpty()) {
+            known.accept(EVERYBODY);
+            return;
+        }
+        String header = exchange.request().getHeader(HttpHeaders.AUTHORIZATION);
+        if (header == null || OF_A_PROXY.matcher(header).lookingAt()) {
+            known.accept(withoutToken(exchange.client().certified(), all));
+            return;
+        }
+        String token =
+                header.regionMatches(true, 0, BEARER, 0, BEARER.length())
+                        ? header.substring(BEARER.length()).strip()
+                        : "";
+        Credential named = all.get(Tokens.nameOf(token));
+        if (rootTokens.include(token)) {
+            known.accept(ROOT);
+        } else if (named == null) {
+            refuse(exchange);
+        } else {
+            switch (tokens.recall(named, token)) {
+                case RIGHT -> known.accept(TokenRotation.asHolder(named));
+                case WRONG -> refuse(exchange);
+                case UNCHECKED -> check(exchange, named, token, known);
+            }
+        }
+    }
+
+    private static Credential withoutToken(String certified, Map<String, Credential> all) {
+        Credential named = all.get(certified);
+        Credential caller =
+                named != null && named.hash().isEmpty() ? named : all.get(Credential.ANONYMOUS);
+        if (caller == null) {
+            throw new RequestRefused(
+                    unauthorized(
+                            certified.isEmpty()
+                                    ? "this cluster requires an access token: send Authorization: Bearer TOKEN"
+                                    : "the certificate of '"
+                                            + certified
+                                            + "' has no role in this cluster"));
+        }
+        return caller;
+    }
+
+    private void check(
+            HttpExchange exchange, Credential named, String token, Consumer<Credential> known) {
+        String address = exchange.client().address();
+        exchange.request().pause();
+        hashing.executeBlocking(() -> judge(address, named, token), false)
+                .onComplete(
+                        verdict ->
+                                exchange.resume(() -> {
+                                    switch (verdict) {
+                                        // It may have been revoked meanwhile.
+                                        case RIGHT -> identify(exchange, known);
+                                        case WRONG -> refuse(exchange);
+                                        case UNCHECKED ->
+                                                exchange.problem(
+                                                        Problem.of(
+                                                                        ProblemCode.OVERLOADED,
+                                                                        "too many invalid access tokens from "
+                                                                                + address)
+                                                                .withHeader("Retry-After", "1"));
+                                    }
+                                }),
+                        failure -> exchange.resume(() -> exchange.failed(failure)));
+    }
+
+    private Tokens.Verdict judge(String address, Credential named, String token) {
+        Tokens.Verdict recalled = tokens.recall(named, token);
+        if (recalled != Tokens.Verdict.UNCHECKED || justGuessed.getIfPresent(address) != null) {
+            return recalled;
+        }
+        Tokens.Verdict verdict = tokens.check(named, token);
+        if (verdict == Tokens.Verdict.WRONG
+                && failures.asMap().getOrDefault(address, 0) > MOST_DOUBLINGS) {
+            justGuessed.put(address, true);
+        }
+        return verdict;
+    }
+
+    private void refuse(HttpExchange exchange) {
+        refusals.increment();
+        int count =
+                failures.asMap()
+                        .merge(
+                                exchange.client().address(),
+                                1,
+                                (before, _) -> Math.min(before, MOST_DOUBLINGS) + 1);
+        exchange.request().pause();
+        exchange.context()
+                .setTimer(
+                        FIRST_DELAY_MILLIS << (count - 1),
+                        _ ->
+                                exchange.resume(() ->
+                                        exchange.problem(
+                                                unauthorized(
+                                                        "the access token is invalid or was revoked"))));
+    }
+
+    static Problem unauthorized(String detail) {
+        return Problem.of(ProblemCode.UNAUTHORIZED, detail)
+                .withHeader("WWW-Authenticate", "Bearer realm=\"coterie\"");
+    }
+}

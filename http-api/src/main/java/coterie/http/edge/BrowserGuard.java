@@ -1,0 +1,104 @@
+package coterie.http.edge;
+
+import io.netty.util.NetUtil;
+import io.vertx.core.MultiMap;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.net.HostAndPort;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Refuses what a page of another origin has a browser send. Other clients send neither of the
+ * headers by which browsers tell that.
+ *
+ * @param localHostsOnly whether public names are refused: a page whose name was turned to 127.0.0.1
+ *     has this node's origin, and only its Host gives it away
+ */
+public record BrowserGuard(boolean localHostsOnly) {
+
+    public static final CharSequence POLICY =
+            HttpHeaders.createOptimized("Content-Security-Policy");
+
+    private static final CharSequence SITE = HttpHeaders.createOptimized("Sec-Fetch-Site");
+    private static final CharSequence SNIFFING =
+            HttpHeaders.createOptimized("X-Content-Type-Options");
+    private static final CharSequence NO_SNIFF = HttpHeaders.createOptimized("nosniff");
+    private static final CharSequence EMBEDDING =
+            HttpHeaders.createOptimized("Cross-Origin-Resource-Policy");
+    private static final CharSequence SAME_ORIGIN = HttpHeaders.createOptimized("same-origin");
+
+    /**
+     * Marks the console's requests. A page of another origin can add a header only after a CORS
+     * preflight, which no node grants.
+     */
+    static final CharSequence CONSOLE = HttpHeaders.createOptimized("Coterie-Console");
+
+    /**
+     * Keeps other origins from embedding a response as a script or an image. Over plain HTTP such a
+     * request has no header by which it could be rejected.
+     */
+    static void restrict(MultiMap response) {
+        response.set(SNIFFING, NO_SNIFF).set(EMBEDDING, SAME_ORIGIN);
+    }
+
+    /**
+     * @throws RequestRefused where the request may be another page's
+     */
+    void check(HttpServerRequest request) {
+        String site = request.getHeader(SITE);
+        String origin = request.getHeader(HttpHeaders.ORIGIN);
+        // A link from anywhere may open the console, whose page holds no data and cannot be framed.
+        if (site != null
+                && !site.equals("same-origin")
+                && !site.equals("none")
+                && !request.uri().equals("/")) {
+            throw refused(
+                    "Sec-Fetch-Site is '" + site + "', but cross-origin requests are not allowed");
+        }
+        // A proxy may have changed the Host, so the browser's own word counts where it gives one.
+        if (site == null
+                && origin != null
+                && !isOwn(origin, request.authority())
+                && !isOfConsole(request)) {
+            throw refused(
+                    "Origin is '"
+                            + origin
+                            + "' and Host is '"
+                            + request.authority()
+                            + "', but cross-origin requests are not allowed; a proxy must pass on"
+                            + " the client's Host, including the port");
+        }
+        HostAndPort host = localHostsOnly ? request.authority() : null;
+        if (host != null && !isLocal(host.host().toLowerCase(Locale.ROOT))) {
+            throw refused(
+                    "Host is '"
+                            + host.host()
+                            + "', but must be an address or a local name while connections.local-hosts-only is true");
+        }
+    }
+
+    /** Browsers also send Origin for the console's own modules, which contain no data. */
+    private static boolean isOfConsole(HttpServerRequest request) {
+        return request.headers().contains(CONSOLE) || request.uri().startsWith("/console/");
+    }
+
+    private static boolean isOwn(String origin, @Nullable HostAndPort host) {
+        return host != null
+                && (origin.equalsIgnoreCase("http://" + host)
+                        || origin.equalsIgnoreCase("https://" + host));
+    }
+
+    /** Nobody can register these. */
+    private static boolean isLocal(String host) {
+        return NetUtil.isValidIpV4Address(host)
+                || host.startsWith("[")
+                || !host.contains(".")
+                || host.endsWith(".localhost")
+                || host.endsWith(".internal");
+    }
+
+    private static RequestRefused refused(String detail) {
+        return new RequestRefused(Problem.of(ProblemCode.FORBIDDEN, detail));
+    }
+}

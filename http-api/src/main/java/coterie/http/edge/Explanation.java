@@ -1,0 +1,67 @@
+package coterie.http.edge;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.StrongTerms;
+import coterie.replication.api.Trace;
+import coterie.replication.cluster.ClusterView;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.ring.PreferenceList;
+import coterie.ring.Ring;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What {@code Coterie-Explain} asks for: who holds the key, and what was asked of whom up to the
+ * answer.
+ *
+ * @param n of the request, or null for that of its key
+ */
+record Explanation(Key key, @Nullable Integer n, boolean isStrong) {
+
+    private static final int MOST_FALLBACKS = 9;
+
+    String toJson(ClusterView cluster, List<Trace.Step> steps) {
+        Ring ring = cluster.ring();
+        AgreedState agreed = cluster.agreed();
+        int own =
+                isStrong
+                        ? Math.max(agreed.strong().copies(), StrongTerms.DEFAULT_COPIES)
+                        : agreed.bucket(key.bucket()).n();
+        PartitionId partition = ring.partitioner().of(key);
+        PreferenceList list =
+                ring.preferenceList(
+                        partition, Math.min(n == null ? own : n, ring.claimingMembers()));
+        Map<String, Object> document = new LinkedHashMap<>();
+        document.put("partition", partition.value());
+        document.put("primaries", list.primaries().stream().map(NodeId::value).toList());
+        document.put(
+                "fallbacks",
+                list.fallbacks().stream()
+                        .limit(isStrong ? 0 : MOST_FALLBACKS)
+                        .map(NodeId::value)
+                        .toList());
+        document.put("steps", steps.stream().map(Explanation::document).toList());
+        return new String(Json.bytes(document), UTF_8);
+    }
+
+    private static Map<String, Object> document(Trace.Step step) {
+        Map<String, Object> document = new LinkedHashMap<>();
+        document.put("atMicros", step.atNanos() / 1_000);
+        document.put("from", step.from().value());
+        document.put("to", step.to().value());
+        document.put("step", step.what());
+        if (!step.answer().isEmpty()) {
+            document.put("answer", step.answer());
+        }
+        if (step.nanos() > 0) {
+            document.put("micros", step.nanos() / 1_000);
+        }
+        return document;
+    }
+}

@@ -1,0 +1,98 @@
+package coterie.http.edge;
+
+import io.vertx.core.MultiMap;
+import io.vertx.core.http.HttpHeaders;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Parses header values, including the timeout and the conditions that any route may take. */
+public final class HeaderValues {
+
+    public static final CharSequence TIMEOUT_MS = HttpHeaders.createOptimized("Coterie-Timeout-Ms");
+
+    static final int DEFAULT_TIMEOUT_MS = 5_000;
+    public static final int MAX_TIMEOUT_MS = 60_000;
+
+    /** As far as a number counts that has more digits than any allowed one. */
+    private static final int FAR_OUT = 1_000_000_000;
+
+    private HeaderValues() {}
+
+    /**
+     * After how long the request fails.
+     *
+     * @throws RequestRefused where that is out of range
+     */
+    public static long timeoutNanos(MultiMap headers) {
+        String timeout = only(headers, TIMEOUT_MS);
+        int millis =
+                timeout == null
+                        ? DEFAULT_TIMEOUT_MS
+                        : number(TIMEOUT_MS, timeout, "1 to " + MAX_TIMEOUT_MS);
+        if (millis < 1 || millis > MAX_TIMEOUT_MS) {
+            throw RequestRefused.badRequest(
+                    TIMEOUT_MS + " is " + timeout + ", but must be from 1 to " + MAX_TIMEOUT_MS);
+        }
+        return TimeUnit.MILLISECONDS.toNanos(millis);
+    }
+
+    /**
+     * The header's value, or null. Two of them contradict each other or are a mistake, and to take
+     * either would answer with a guarantee that the client may not have meant.
+     */
+    public static @Nullable String only(MultiMap headers, CharSequence name) {
+        String text = headers.get(name);
+        if (text != null && headers.getAll(name).size() > 1) {
+            throw RequestRefused.badRequest(name + " is given more than once");
+        }
+        return text;
+    }
+
+    /** The number, or one that is far out of any range where it has too many digits. */
+    public static int number(CharSequence header, String text, String allowed) {
+        boolean negative = text.startsWith("-");
+        int value = 0;
+        for (int i = negative ? 1 : 0; i < text.length(); i++) {
+            char c = text.charAt(i);
+            if (c < '0' || c > '9') {
+                throw oneOf(header, text, allowed);
+            }
+            value = value >= FAR_OUT / 10 ? FAR_OUT : value * 10 + (c - '0');
+        }
+        if (text.length() == (negative ? 1 : 0)) {
+            throw oneOf(header, text, allowed);
+        }
+        return negative ? -value : value;
+    }
+
+    public static RequestRefused oneOf(CharSequence header, String text, String allowed) {
+        return RequestRefused.badRequest(header + " is '" + text + "', but must be " + allowed);
+    }
+
+    /** Whether {@code If-None-Match} says that the client has what the tag names. */
+    public static boolean isKnown(HttpExchange exchange, String tag) {
+        return listsTag(listed(exchange, HttpHeaders.IF_NONE_MATCH), tag);
+    }
+
+    /** A list may come in several lines, which mean the same as one (RFC 9110, §5.3). */
+    public static @Nullable String listed(HttpExchange exchange, CharSequence header) {
+        String first = exchange.headers().get(header);
+        if (first == null) {
+            return null;
+        }
+        List<String> lines = exchange.headers().getAll(header);
+        return lines.size() == 1 ? first : String.join(", ", lines);
+    }
+
+    /**
+     * Whether one of the tags that a condition lists is this one. A {@code W/} is ignored: nodes
+     * send no weak tags, so it comes from a proxy that compressed the same value.
+     *
+     * @param condition the text of {@code If-Match} or {@code If-None-Match}, or null where there
+     *     is none
+     */
+    public static boolean listsTag(@Nullable String condition, String tag) {
+        return condition != null && (condition.strip().equals("*") || condition.contains(tag));
+    }
+}

@@ -1,0 +1,210 @@
+package coterie.http.edge;
+
+import coterie.replication.cluster.ClusterView;
+import coterie.telemetry.Meters;
+import coterie.telemetry.Spans;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
+import io.netty.channel.Channel;
+import io.netty.channel.RecvByteBufAllocator;
+import io.netty.handler.codec.http.TooLongHttpHeaderException;
+import io.netty.handler.codec.http.TooLongHttpLineException;
+import io.netty.util.NetUtil;
+import io.vertx.core.MultiMap;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.Http2Settings;
+import io.vertx.core.http.HttpConnection;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpServer;
+import io.vertx.core.http.HttpServerOptions;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.net.ServerSSLOptions;
+import io.vertx.core.net.impl.ConnectionBase;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An HTTP server's connection handling, limits and authentication. Requests pass the {@link
+ * Reception} on their way to the endpoints that an API adds to {@link #routes}.
+ *
+ * <p>One instance serves every event loop.
+ */
+public final class HttpEdge {
+
+    /** The most bytes of a request's headers together. */
+    public static final int MAX_HEADER_BYTES = 32 * 1024;
+
+    /** The most bytes of a request line: a key of 400 bytes, each escaped, and room. */
+    public static final int MAX_LINE_BYTES = 8 * 1024;
+
+    /**
+     * The most bytes that a connection is read ahead of the answer that is due on it. What a client
+     * sends beyond waits in the sockets, so that nobody fills the memory with requests and nobody
+     * is cut off for being ahead.
+     */
+    static final int READ_AHEAD_BYTES = 64 * 1024;
+
+    private static final RecvByteBufAllocator READS =
+            new AdaptiveRecvByteBufAllocator(64, 2048, READ_AHEAD_BYTES).maxMessagesPerRead(1);
+
+    /** How long what is still on its way is awaited before an invalid request is answered. */
+    private static final long LINGER_MILLIS = 50;
+
+    private static final int MAX_STREAMS = 128;
+
+    private final RequestMeter meter;
+    private final RequestReport.Audience audience;
+    private final Clients clients;
+    private final Vertx vertx;
+    private final Duration idleTimeout;
+    private final Routes routes;
+
+    /**
+     * @param vertx whose event loops serve the requests
+     * @param headers the {@code Coterie-} headers that the routes read; others are reported as
+     *     unknown
+     * @param spans where traces go, or null
+     */
+    public HttpEdge(
+            Vertx vertx,
+            ClusterView cluster,
+            ClientLimits limits,
+            int maxValueBytes,
+            AccessPolicy access,
+            List<CharSequence> headers,
+            Meters meters,
+            @Nullable Spans spans) {
+        this.vertx = vertx;
+        this.idleTimeout = limits.idleTimeout();
+        this.meter = new RequestMeter(meters);
+        this.audience =
+                new RequestReport.Audience(meter, cluster, spans, new UnknownHeaders(headers));
+        this.clients = new Clients(limits, maxValueBytes, meters);
+        Reception reception =
+                new Reception(
+                        new BrowserGuard(access.localHostsOnly()),
+                        new Authentication(vertx, cluster, access.rootTokens(), meters));
+        this.routes = new Routes(vertx, audience, reception);
+    }
+
+    /**
+     * A server for this API, which is still to be bound.
+     *
+     * @param tls null for plain HTTP
+     * @param opened told of each connection
+     */
+    public HttpServer server(@Nullable ServerSSLOptions tls, Consumer<HttpConnection> opened) {
+        HttpServerOptions options =
+                new HttpServerOptions()
+                        .setMaxHeaderSize(MAX_HEADER_BYTES)
+                        .setMaxInitialLineLength(MAX_LINE_BYTES)
+                        .setHandle100ContinueAutomatically(false)
+                        // Who asks to go on in HTTP/2 is answered in HTTP/1.1, as RFC 9110, §7.8,
+                        // allows.
+                        .setHttp2ClearTextEnabled(false)
+                        // With either, Netty closes a connection that is 128 requests ahead.
+                        .setPerFrameWebSocketCompressionSupported(false)
+                        .setPerMessageWebSocketCompressionSupported(false)
+                        .setCompressionSupported(false)
+                        .setTcpNoDelay(true)
+                        .setIdleTimeout(Math.toIntExact(idleTimeout.toMillis()))
+                        .setIdleTimeoutUnit(TimeUnit.MILLISECONDS);
+        if (tls != null) {
+            options.setSsl(true)
+                    .setUseAlpn(true)
+                    .setKeyCertOptions(tls.getKeyCertOptions())
+                    .setTrustOptions(tls.getTrustOptions())
+                    .setClientAuth(tls.getClientAuth())
+                    .setEnabledSecureTransportProtocols(tls.getEnabledSecureTransportProtocols())
+                    .setInitialSettings(
+                            new Http2Settings()
+                                    .setMaxConcurrentStreams(MAX_STREAMS)
+                                    .setMaxHeaderListSize(MAX_HEADER_BYTES + MAX_LINE_BYTES));
+        }
+        return vertx.createHttpServer(options)
+                .requestHandler(this::handle)
+                .invalidRequestHandler(this::handleInvalid)
+                .connectionHandler(connection -> {
+                    Channel channel = ((ConnectionBase) connection).channel();
+                    channel.config().setRecvByteBufAllocator(READS);
+                    opened.accept(connection);
+                    clients.of(channel).speaksHttp();
+                });
+    }
+
+    /** Counts a connection on which nothing was read yet, so that its TLS has limits, too. */
+    public void accepted(Channel channel) {
+        channel.config().setRecvByteBufAllocator(READS);
+        clients.of(channel).begins();
+    }
+
+    /** How many requests have begun and not ended. */
+    public int running() {
+        return meter.running();
+    }
+
+    /** How many answers are on their way out. */
+    public int leaving() {
+        return meter.leaving();
+    }
+
+    /** Where an API adds its paths, before any server is bound. */
+    public Routes routes() {
+        return routes;
+    }
+
+    public RequestMeter meter() {
+        return meter;
+    }
+
+    private void handle(HttpServerRequest request) {
+        simplifyHost(request.headers());
+        routes.router().handle(request);
+    }
+
+    /**
+     * Vert.x refuses a Host with a zone or a mapped IPv4 address ({@code [fe80::1%eth0]}, {@code
+     * [::ffff:10.0.0.1]}). Nothing here depends on which it is.
+     */
+    private static void simplifyHost(MultiMap headers) {
+        String host = headers.get(HttpHeaders.HOST);
+        int end = host == null || !host.startsWith("[") ? -1 : host.indexOf(']');
+        if (end > 0 && NetUtil.isValidIpV6Address(host.substring(1, end))) {
+            headers.set(HttpHeaders.HOST, "[::1]" + host.substring(end + 1));
+        }
+    }
+
+    /** Answers what is not HTTP as this server takes it. The connection is closed afterwards. */
+    private void handleInvalid(HttpServerRequest request) {
+        Throwable cause = request.decoderResult().cause();
+        Problem problem =
+                switch (cause) {
+                    case TooLongHttpLineException _ ->
+                            KeyPath.tooLong("the request line", MAX_LINE_BYTES);
+                    case TooLongHttpHeaderException _ ->
+                            Problem.of(
+                                            ProblemCode.HEADERS_TOO_LARGE,
+                                            "the request headers exceed the limit of "
+                                                    + MAX_HEADER_BYTES
+                                                    + " bytes")
+                                    .with("limit", MAX_HEADER_BYTES);
+                    case null, default ->
+                            Problem.badRequest(
+                                    "this is not a well-formed HTTP request: " + reason(cause));
+                };
+        HttpExchange exchange = new HttpExchange(request, ApiOperation.OTHER, audience);
+        exchange.framing().announceEnd();
+        // What is still on its way is read and dropped meanwhile; a close at once would reset the
+        // connection.
+        exchange.context()
+                .owner()
+                .setTimer(LINGER_MILLIS, _ -> exchange.attempt(() -> exchange.problem(problem)));
+    }
+
+    private static String reason(Throwable cause) {
+        String message = cause == null ? null : cause.getMessage();
+        return message == null ? "its request line or a header cannot be parsed" : message;
+    }
+}

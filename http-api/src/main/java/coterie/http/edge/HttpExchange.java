@@ -1,0 +1,332 @@
+package coterie.http.edge;
+
+import io.netty.buffer.Unpooled;
+import io.vertx.core.Completable;
+import io.vertx.core.Future;
+import io.vertx.core.MultiMap;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.HttpServerResponse;
+import io.vertx.core.internal.ContextInternal;
+import io.vertx.core.internal.buffer.BufferInternal;
+import io.vertx.core.internal.http.HttpServerRequestInternal;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One request and its answer.
+ *
+ * <p>Belongs to the event loop of its connection; {@link #onLoop} brings there what was called back
+ * elsewhere. To answer a client that has gone does nothing.
+ *
+ * <p>Whatever goes wrong here ends this request alone, as {@code 500}: every step towards its
+ * answer is an {@link #attempt}. What a shard does on its own account is another matter: there an
+ * exception means a state gone wrong, and ends the node.
+ */
+public final class HttpExchange implements Completable<Void> {
+
+    /** Shorter answers are never refused: the refusal would take as much. */
+    private static final int SMALL_ANSWER_BYTES = 1_024;
+
+    /**
+     * Longer bodies leave in pieces of this size, each of which is a sign of life where a client
+     * takes minutes for them all.
+     */
+    public static final int PIECE_BYTES = 256 * 1024;
+
+    /** Counted in the place of a status where the client has gone before an answer. */
+    private static final int CLIENT_GONE = 0;
+
+    static final CharSequence PROBLEM_TYPE = HttpHeaders.createOptimized(Problem.CONTENT_TYPE);
+    public static final CharSequence JSON_TYPE = HttpHeaders.createOptimized(Json.CONTENT_TYPE);
+
+    private static final CharSequence NO_STORE = HttpHeaders.createOptimized("no-store");
+    private static final CharSequence NO_CACHE = HttpHeaders.createOptimized("no-cache");
+    private static final DateHeader DATE = new DateHeader(System::currentTimeMillis);
+
+    private final HttpServerRequest request;
+    private final HttpServerResponse response;
+    private final ContextInternal context;
+    private final RequestMeter meter;
+    private final RequestReport report;
+    private final ClientConnection client;
+    private final Framing framing;
+    private final boolean head;
+    private boolean hasPlace;
+    private boolean finished;
+    private boolean hasTag;
+    private long leavingBytes;
+
+    HttpExchange(
+            HttpServerRequest request, ApiOperation operation, RequestReport.Audience audience) {
+        this.request = request;
+        this.response = request.response();
+        this.context = ((HttpServerRequestInternal) request).context();
+        this.meter = audience.meter();
+        this.client = ClientConnection.beginning(request);
+        this.framing = new Framing(request, context);
+        this.report = new RequestReport(audience, request, operation);
+        this.head = request.method().equals(HttpMethod.HEAD);
+    }
+
+    public HttpServerRequest request() {
+        return request;
+    }
+
+    public MultiMap headers() {
+        return request.headers();
+    }
+
+    HttpMethod method() {
+        return request.method();
+    }
+
+    boolean isHead() {
+        return head;
+    }
+
+    public ContextInternal context() {
+        return context;
+    }
+
+    public ClientConnection client() {
+        return client;
+    }
+
+    public Framing framing() {
+        return framing;
+    }
+
+    public RequestReport report() {
+        return report;
+    }
+
+    /**
+     * Counts the request among those in flight until it is answered.
+     *
+     * @throws RequestRefused where they are too many
+     */
+    void takePlace() {
+        Problem refusal = client.share().requests().tryTake(1);
+        if (refusal != null) {
+            throw new RequestRefused(refusal);
+        }
+        hasPlace = true;
+    }
+
+    /**
+     * Goes on with a request that was paused. Its body flows only after this turn, once it has a
+     * reader.
+     */
+    void resume(Runnable task) {
+        onLoop(() -> {
+            if (isOver()) {
+                abandon();
+            } else {
+                request.resume();
+                task.run();
+            }
+        });
+    }
+
+    /** Has a worker do what would hold the loop up, and goes on with its result. */
+    public <T> void afterBlocking(Callable<T> work, Consumer<T> next) {
+        context.executeBlocking(work, false)
+                .onComplete(
+                        result -> onLoop(() -> next.accept(result)),
+                        failure -> onLoop(() -> failed(failure)));
+    }
+
+    /**
+     * Attempts the task on the connection's event loop, behind what waits there, so that messages
+     * to replicas leave first.
+     */
+    public void onLoop(Runnable task) {
+        context.nettyEventLoop().execute(() -> attempt(task));
+    }
+
+    /**
+     * The same for a task that answers with so many bytes. Many may wait for one turn, so large
+     * ones count as answers meanwhile, and are refused beyond their limit.
+     */
+    public void onLoop(long bytes, Runnable task) {
+        if (bytes < PIECE_BYTES) {
+            onLoop(task);
+            return;
+        }
+        Allowance answers = client.share().bytesOut();
+        Problem refusal = answers.tryTake(0);
+        if (refusal != null) {
+            onLoop(() -> problem(refusal));
+            return;
+        }
+        answers.take(bytes);
+        onLoop(() -> {
+            answers.giveBack(bytes);
+            task.run();
+        });
+    }
+
+    /**
+     * Runs a step towards the answer, on the connection's event loop. One that refuses the request,
+     * or that the node fails on, becomes the answer itself.
+     */
+    public void attempt(Runnable task) {
+        try {
+            task.run();
+        } catch (Throwable failure) {
+            failed(failure);
+        }
+    }
+
+    /** The request is refused, or the node itself failed on it. */
+    public void failed(Throwable failure) {
+        if (failure instanceof RequestRefused refused) {
+            problem(refused.problem());
+            return;
+        }
+        report.failed(failure);
+        if (response.headWritten() && !isOver()) {
+            // Half an answer cannot be taken back, but the client can be told that it is none.
+            framing.hangUp();
+            abandon();
+            return;
+        }
+        if (!isOver()) {
+            response.headers().clear(); // they spoke of another answer
+        }
+        problem(Problem.of(ProblemCode.INTERNAL, "internal error; see the node's log"));
+    }
+
+    /** Whether an answer was given, or nobody is there to read one. */
+    public boolean isOver() {
+        return response.ended() || response.closed();
+    }
+
+    public HttpExchange header(CharSequence name, CharSequence value) {
+        response.headers().set(name, value);
+        return this;
+    }
+
+    /**
+     * Names the representation that is to be sent. A cache may keep it, and has to ask with this
+     * tag each time, so that what it serves is as fresh and rests on as many replicas as was asked
+     * for. Nothing else is kept by anybody.
+     */
+    public HttpExchange tag(String tag) {
+        hasTag = true;
+        return header(HttpHeaders.ETAG, tag);
+    }
+
+    /** Answers with a status alone. */
+    public void end(int status) {
+        if (!isOver()) {
+            head(status);
+            leaves(response.end(), 0);
+        }
+        finished(status);
+    }
+
+    /** Answers with a body, or for HEAD with its length. The bytes are handed over. */
+    public void end(int status, CharSequence contentType, byte[] body) {
+        boolean mayRefuse =
+                body.length > SMALL_ANSWER_BYTES
+                        && status < 400
+                        && (method().equals(HttpMethod.GET)
+                                || report.operation() == ApiOperation.SNAPSHOT);
+        Problem refusal = mayRefuse ? client.share().bytesOut().tryTake(0) : null;
+        if (refusal != null) {
+            response.headers().clear();
+            problem(refusal);
+            return;
+        }
+        if (!isOver()) {
+            head(status);
+            response.headers().set(HttpHeaders.CONTENT_TYPE, contentType);
+            response.headers().set(HttpHeaders.CONTENT_LENGTH, Integer.toString(body.length));
+            leaves(head ? response.end() : send(body), head ? 0 : body.length);
+        }
+        finished(status);
+    }
+
+    /** What every answer says. */
+    public void head(int status) {
+        report.answers(status, response.headers());
+        if (status != 204) {
+            BrowserGuard.restrict(response.headers());
+        }
+        response.setStatusCode(status);
+        response.headers()
+                .set(HttpHeaders.DATE, DATE.now())
+                .set(HttpHeaders.CACHE_CONTROL, hasTag && status < 400 ? NO_CACHE : NO_STORE);
+    }
+
+    private Future<Void> send(byte[] body) {
+        int from = 0;
+        for (; body.length - from > PIECE_BYTES; from += PIECE_BYTES) {
+            var _ = response.write(piece(body, from, PIECE_BYTES));
+        }
+        return response.end(piece(body, from, body.length - from));
+    }
+
+    private static Buffer piece(byte[] body, int from, int length) {
+        return BufferInternal.buffer(Unpooled.wrappedBuffer(body, from, length));
+    }
+
+    private void leaves(Future<Void> answer, long bytes) {
+        if (!answer.isComplete()) {
+            meter.leaves();
+            leavingBytes = bytes;
+            client.share().bytesOut().take(bytes);
+            answer.onComplete(this);
+            if (framing.isMultiplexed()) {
+                client.awaitReceipt(answer, 1 + bytes / PIECE_BYTES);
+            }
+        }
+    }
+
+    /** The last byte of the answer has left, or never will. */
+    @Override
+    public void complete(@Nullable Void nothing, @Nullable Throwable failure) {
+        meter.left();
+        client.share().bytesOut().giveBack(leavingBytes);
+    }
+
+    /** Nobody is there to read an answer. */
+    public void abandon() {
+        finished(CLIENT_GONE);
+    }
+
+    /** Counts the request as answered, once. */
+    public void finished(int status) {
+        if (!finished) {
+            finished = true;
+            if (hasPlace) {
+                client.share().requests().giveBack(1);
+            }
+            client.answered();
+            report.ended(status);
+        }
+    }
+
+    /** Answers with a JSON document. */
+    public void json(int status, Object document) {
+        end(status, JSON_TYPE, Json.bytes(document));
+    }
+
+    /** Answers with a problem. */
+    public void problem(Problem problem) {
+        if (isOver()) {
+            abandon();
+            return;
+        }
+        meter.refused(problem.code());
+        problem.headers().forEach(this::header);
+        framing.refuse(
+                problem.code() == ProblemCode.VALUE_TOO_LARGE,
+                () -> end(problem.code().status(), PROBLEM_TYPE, problem.toJson()));
+    }
+}

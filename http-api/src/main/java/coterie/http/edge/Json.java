@@ -1,0 +1,94 @@
+package coterie.http.edge;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.StreamReadFeature;
+import com.fasterxml.jackson.core.json.JsonReadFeature;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectReader;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Locale;
+import java.util.regex.Pattern;
+
+/** Small documents as JSON, and the question whether a text is JSON. */
+public final class Json {
+
+    public static final String CONTENT_TYPE = "application/json";
+
+    public static final JsonFactory FACTORY =
+            JsonFactory.builder()
+                    .disable(StreamReadFeature.AUTO_CLOSE_SOURCE)
+                    .disable(JsonReadFeature.ALLOW_TRAILING_COMMA)
+                    .build();
+
+    private static final JsonMapper MAPPER = JsonMapper.builder(FACTORY).build();
+
+    private static final ObjectReader OBJECTS =
+            MAPPER.reader()
+                    .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+                    .with(StreamReadFeature.STRICT_DUPLICATE_DETECTION);
+
+    /** Within the parser's messages: it names its own settings where it has no file to name. */
+    private static final Pattern SOURCE = Pattern.compile("\\[Source: [^\\]]*; (line: [^\\]]*)]");
+
+    private Json() {}
+
+    /** The bytes of a document made of records, maps, lists, texts and numbers. */
+    public static byte[] bytes(Object document) {
+        try {
+            return MAPPER.writeValueAsBytes(document);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /**
+     * The object that the bytes are, all of them.
+     *
+     * @throws RequestRefused where they are none, or name a member twice
+     */
+    public static JsonNode object(byte[] bytes) {
+        JsonNode read;
+        try {
+            read = OBJECTS.readTree(bytes);
+        } catch (IOException e) {
+            throw notJson(e);
+        }
+        if (!read.isObject()) {
+            throw RequestRefused.badRequest("the body must be a JSON object");
+        }
+        return read;
+    }
+
+    /** A constant as documents spell it, such as {@code hand-over}. */
+    public static String label(Enum<?> constant) {
+        return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    /** Why a body is refused that the parser could not read. */
+    public static RequestRefused notJson(IOException e) {
+        String why = e instanceof JsonProcessingException json ? json.getOriginalMessage() : "";
+        return RequestRefused.badRequest(
+                "the body is not JSON: " + SOURCE.matcher(why).replaceAll("$1"));
+    }
+
+    /**
+     * Whether the text is exactly one JSON value (RFC 8259), within the parser's bounds of depth
+     * and number length.
+     */
+    public static boolean isValue(String text) {
+        try (JsonParser parser = FACTORY.createParser(text)) {
+            if (parser.nextToken() == null) {
+                return false;
+            }
+            parser.skipChildren();
+            return parser.nextToken() == null;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,84 @@
+package coterie.http.edge;
+
+import coterie.ring.Key;
+import java.nio.charset.StandardCharsets;
+
+/** What a path names below {@code /v1/kv/} or {@code /v1/strong/}. */
+public final class KeyPath {
+
+    private static final String VERSION = "/v1/";
+
+    private KeyPath() {}
+
+    /**
+     * The bucket that a path like {@code /v1/kv/{bucket}} names.
+     *
+     * @throws RequestRefused where it breaks the rules
+     */
+    public static String bucket(String path) {
+        return bucket(path, bucketStart(path), path.length());
+    }
+
+    /**
+     * The key that a path like {@code /v1/kv/{bucket}/{key}} names, decoded once.
+     *
+     * @throws RequestRefused where bucket or key break their rules
+     */
+    public static Key key(String path) {
+        int start = bucketStart(path);
+        int slash = path.indexOf('/', start);
+        String bucket = bucket(path, start, slash);
+        byte[] key = PercentText.decodeTarget(path, slash + 1, path.length(), "the key");
+        if (key.length == 0) {
+            throw RequestRefused.badRequest(
+                    "the key is empty: 1 to " + Key.MAX_KEY_BYTES + " bytes are allowed");
+        }
+        if (key.length > Key.MAX_KEY_BYTES) {
+            throw new RequestRefused(
+                    tooLong("a key of " + key.length + " bytes", Key.MAX_KEY_BYTES));
+        }
+        return Key.of(bucket, key);
+    }
+
+    /** The bucket that a path like {@code /v1/WORD/NAME} or {@code /v1/WORD/NAME/KEY} is about. */
+    public static String subject(String path) {
+        int start = bucketStart(path);
+        int slash = path.indexOf('/', start);
+        return bucket(path, start, slash < 0 ? path.length() : slash);
+    }
+
+    private static int bucketStart(String path) {
+        return path.indexOf('/', VERSION.length()) + 1;
+    }
+
+    /**
+     * The bucket's name in a part of a path.
+     *
+     * @throws RequestRefused where it breaks the rules
+     */
+    public static String bucket(String path, int from, int to) {
+        String raw = path.substring(from, to);
+        String bucket =
+                raw.indexOf('%') < 0
+                        ? raw
+                        : new String(
+                                PercentText.decodeTarget(raw, 0, raw.length(), "the bucket"),
+                                StandardCharsets.ISO_8859_1);
+        if (!Key.isBucket(bucket)) {
+            throw RequestRefused.badRequest(
+                    "bucket '"
+                            + bucket
+                            + "' is not 1 to "
+                            + Key.MAX_BUCKET_LENGTH
+                            + " of the characters A-Z, a-z, 0-9, '.', '_' and '-'");
+        }
+        return bucket;
+    }
+
+    public static Problem tooLong(String what, int limitBytes) {
+        return Problem.of(
+                        ProblemCode.KEY_TOO_LONG,
+                        what + " is too long: at most " + limitBytes + " bytes")
+                .with("limit", limitBytes);
+    }
+}

@@ -1,0 +1,98 @@
+package coterie.http.edge;
+
+import coterie.ring.Key;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Why a request was not served, as an RFC 9457 problem document.
+ *
+ * @param code what kind of problem
+ * @param detail what was wrong with which value, and what is allowed
+ * @param members further members of the document, in order
+ * @param headers further headers of the answer
+ */
+public record Problem(
+        ProblemCode code,
+        String detail,
+        Map<String, @Nullable Object> members,
+        Map<String, String> headers) {
+
+    /** Names a problem's kind in its {@code type}. */
+    static final String TYPE_PREFIX = "urn:coterie:problem:";
+
+    static final String CONTENT_TYPE = "application/problem+json";
+
+    public static Problem of(ProblemCode code, String detail) {
+        return new Problem(code, detail, Map.of(), Map.of());
+    }
+
+    public static Problem badRequest(String detail) {
+        return of(ProblemCode.BAD_REQUEST, detail);
+    }
+
+    public static Problem notFound(String detail) {
+        return of(ProblemCode.NOT_FOUND, detail);
+    }
+
+    public static Problem notReady(String reason) {
+        return of(ProblemCode.NOT_READY, reason).withHeader("Retry-After", "1");
+    }
+
+    public static Problem overloaded() {
+        return of(
+                        ProblemCode.OVERLOADED,
+                        "the node is overloaded: nothing was done; try again in a second")
+                .withHeader("Retry-After", "1");
+    }
+
+    public static Problem invalidQuorum(String detail, Object n, Object r, Object w, int members) {
+        return of(ProblemCode.INVALID_QUORUM, detail)
+                .with("n", n)
+                .with("r", r)
+                .with("w", w)
+                .with("members", members);
+    }
+
+    static Problem methodNotAllowed(String method, String allowed) {
+        return of(
+                        ProblemCode.METHOD_NOT_ALLOWED,
+                        "method " + method + " is not allowed here; allowed: " + allowed)
+                .withHeader("Allow", allowed);
+    }
+
+    /** With one member more at its end. */
+    public Problem with(String member, @Nullable Object value) {
+        Map<String, @Nullable Object> more = new LinkedHashMap<>(members);
+        more.put(member, value);
+        return new Problem(code, detail, more, headers);
+    }
+
+    /** With the members that name a key. */
+    public Problem about(Key key) {
+        return with("bucket", key.bucket()).with("key", PercentText.encode(key.bytes()));
+    }
+
+    /** With a further clause at the end of its detail. */
+    public Problem advising(String advice) {
+        return new Problem(code, detail + "; " + advice, members, headers);
+    }
+
+    Problem withHeader(String name, String value) {
+        Map<String, String> more = new LinkedHashMap<>(headers);
+        more.put(name, value);
+        return new Problem(code, detail, members, more);
+    }
+
+    /** The document's bytes. */
+    byte[] toJson() {
+        Map<String, @Nullable Object> document = new LinkedHashMap<>();
+        document.put("type", TYPE_PREFIX + code.code());
+        document.put("title", code.title());
+        document.put("status", code.status());
+        document.put("detail", detail);
+        document.putAll(members);
+        return Json.bytes(document);
+    }
+}

@@ -1,0 +1,219 @@
+package coterie.http.edge;
+
+import coterie.console.LoadReport;
+import coterie.replication.api.Failure;
+import coterie.telemetry.Meters;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.Timer;
+import io.micrometer.core.instrument.distribution.CountAtBucket;
+import io.micrometer.core.instrument.distribution.HistogramSnapshot;
+import io.vertx.core.http.HttpMethod;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.DoubleStream;
+
+/** Counts and times the answers, by method and class of status. Safe from any thread. */
+public final class RequestMeter {
+
+    /** Timed each on its own; the last one stands for all others. */
+    private static final List<HttpMethod> METHODS =
+            List.of(
+                    HttpMethod.GET,
+                    HttpMethod.HEAD,
+                    HttpMethod.PUT,
+                    HttpMethod.DELETE,
+                    HttpMethod.valueOf("other"));
+
+    private static final int STATUS_CLASSES = 6;
+
+    private static final Set<ApiOperation> READS =
+            Set.of(
+                    ApiOperation.GET,
+                    ApiOperation.LIST,
+                    ApiOperation.STRONG_GET,
+                    ApiOperation.SNAPSHOT);
+
+    /** Locks are left out, since they wait on purpose. */
+    private static final Set<ApiOperation> WRITES =
+            Set.of(
+                    ApiOperation.PUT,
+                    ApiOperation.DELETE,
+                    ApiOperation.STRONG_PUT,
+                    ApiOperation.STRONG_DELETE,
+                    ApiOperation.TRANSACTION);
+
+    private final List<List<Timer>> timers = new ArrayList<>();
+    private final Map<ApiOperation, Timer> byOperation = new EnumMap<>(ApiOperation.class);
+    private final Counter overloaded;
+    private final Counter unknownOutcomes;
+    private final Counter shed;
+    private final Counter quorumFailures;
+    private final AtomicInteger running = new AtomicInteger();
+    private final AtomicInteger leaving = new AtomicInteger();
+
+    RequestMeter(Meters meters) {
+        Duration[] coarse = bounds(1, 5, 25, 100, 500, 5_000);
+        for (HttpMethod method : METHODS) {
+            List<Timer> byClass = new ArrayList<>();
+            for (int status = 0; status < STATUS_CLASSES; status++) {
+                String[] tags = {"method", method.name(), "status", status + "xx"};
+                byClass.add(
+                        meters.timer(
+                                "coterie.http.requests",
+                                "Responses, and the time from the request headers to the response",
+                                coarse,
+                                tags));
+            }
+            timers.add(byClass);
+        }
+        Duration[] fine =
+                bounds(0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 10_000);
+        for (ApiOperation operation : ApiOperation.values()) {
+            byOperation.put(
+                    operation,
+                    meters.timer(
+                            "coterie.operation.duration",
+                            "The time from the request headers to the response",
+                            fine,
+                            "operation",
+                            operation.label()));
+        }
+        this.overloaded = meters.counter("coterie.http.overloaded", "Requests rejected with 429");
+        meters.gauge("coterie.http.requests.running", "Requests in flight", running::get);
+        this.shed =
+                meters.counter(
+                        "coterie.http.shed",
+                        "Requests rejected because they waited too long to start");
+        this.quorumFailures =
+                meters.counter(
+                        "coterie.http.quorum.failures",
+                        "Requests that failed with 503 quorum-not-met");
+        this.unknownOutcomes =
+                meters.counter(
+                        "coterie.http.unknown.outcomes",
+                        "Writes that were reported with an unknown outcome");
+    }
+
+    private static Duration[] bounds(double... millis) {
+        return DoubleStream.of(millis)
+                .mapToObj(bound -> Duration.ofNanos(Math.round(bound * 1e6)))
+                .toArray(Duration[]::new);
+    }
+
+    void began() {
+        running.incrementAndGet();
+    }
+
+    /** How many requests have begun and not ended. */
+    int running() {
+        return running.get();
+    }
+
+    /** An answer was given whose last byte has not left yet. */
+    void leaves() {
+        leaving.incrementAndGet();
+    }
+
+    /** Such a one has left, or its client has gone. */
+    void left() {
+        leaving.decrementAndGet();
+    }
+
+    /** How many answers are on their way out. */
+    int leaving() {
+        return leaving.get();
+    }
+
+    void answered(HttpMethod method, ApiOperation operation, int status, long nanos) {
+        Objects.requireNonNull(byOperation.get(operation)).record(nanos, TimeUnit.NANOSECONDS);
+        if (status == ProblemCode.OVERLOADED.status()) {
+            overloaded.increment();
+        }
+        running.decrementAndGet();
+        timers.get(index(method))
+                .get(Math.min(status / 100, STATUS_CLASSES - 1))
+                .record(nanos, TimeUnit.NANOSECONDS);
+    }
+
+    void refused(ProblemCode code) {
+        if (code == ProblemCode.QUORUM_NOT_MET) {
+            quorumFailures.increment();
+        }
+    }
+
+    /** The reads and writes of keys since the start. */
+    public LoadReport load(Duration uptime) {
+        SortedMap<Double, Long> within = new TreeMap<>();
+        long reads = count(READS, within);
+        long writes = count(WRITES, within);
+        ProcessHandle process = ProcessHandle.current();
+        return new LoadReport(
+                uptime.toMillis(),
+                process.pid(),
+                process.info().totalCpuDuration().orElse(Duration.ZERO).toMillis(),
+                reads,
+                writes,
+                (long) quorumFailures.count(),
+                (long) overloaded.count(),
+                within.entrySet().stream()
+                        .map(one -> new LoadReport.Within(one.getKey(), one.getValue()))
+                        .toList());
+    }
+
+    /** Counts the requests of these kinds, and adds their histograms to one by milliseconds. */
+    private long count(Set<ApiOperation> operations, Map<Double, Long> within) {
+        long count = 0;
+        for (ApiOperation operation : operations) {
+            HistogramSnapshot times =
+                    Objects.requireNonNull(byOperation.get(operation)).takeSnapshot();
+            count += times.count();
+            for (CountAtBucket bucket : times.histogramCounts()) {
+                within.merge(
+                        bucket.bucket(TimeUnit.MILLISECONDS), (long) bucket.count(), Long::sum);
+            }
+        }
+        return count;
+    }
+
+    void wasShed() {
+        shed.increment();
+    }
+
+    public void writeFailed(Failure failure) {
+        if (failure instanceof Failure.QuorumNotMet missed
+                && missed.outcome() == Failure.Outcome.UNKNOWN) {
+            unknownOutcomes.increment();
+        }
+    }
+
+    private static int index(HttpMethod method) {
+        int index = METHODS.indexOf(method);
+        return index < 0 ? METHODS.size() - 1 : index;
+    }
+
+    /** Answers by method and class of status, those alone that were given. */
+    public Map<String, Map<String, Long>> served() {
+        Map<String, Map<String, Long>> served = new LinkedHashMap<>();
+        for (int m = 0; m < METHODS.size(); m++) {
+            Map<String, Long> byClass = new LinkedHashMap<>();
+            for (int status = 0; status < STATUS_CLASSES; status++) {
+                long count = timers.get(m).get(status).count();
+                if (count > 0) {
+                    byClass.put(status + "xx", count);
+                }
+            }
+            served.put(METHODS.get(m).name(), byClass);
+        }
+        return served;
+    }
+}

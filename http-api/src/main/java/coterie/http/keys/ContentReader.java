@@ -1,0 +1,62 @@
+package coterie.http.keys;
+
+import coterie.http.edge.BodyReader;
+import coterie.http.edge.HttpExchange;
+import coterie.http.edge.RequestRefused;
+import coterie.storage.version.Content;
+import io.vertx.core.http.HttpHeaders;
+import java.util.function.BiConsumer;
+
+/** Takes in the values that requests bring. */
+public final class ContentReader {
+
+    static final String DEFAULT_CONTENT_TYPE = "application/octet-stream";
+    static final int MAX_CONTENT_TYPE_LENGTH = 255;
+
+    private final int maxValueBytes;
+
+    public ContentReader(int maxValueBytes) {
+        this.maxValueBytes = maxValueBytes;
+    }
+
+    /**
+     * Reads the value that a request brings.
+     *
+     * @param whole takes it, with its body, which is to be released once the value is dealt with
+     * @throws RequestRefused where its headers say that it is not stored as it comes
+     */
+    void read(HttpExchange exchange, BiConsumer<Content, BodyReader> whole) {
+        String contentType = contentType(exchange);
+        BodyReader.hold(
+                exchange,
+                maxValueBytes,
+                (body, reader) -> whole.accept(new Content(contentType, body), reader));
+    }
+
+    private static String contentType(HttpExchange exchange) {
+        String encoding = exchange.headers().get(HttpHeaders.CONTENT_ENCODING);
+        if (encoding != null && !encoding.equalsIgnoreCase("identity")) {
+            throw RequestRefused.badRequest(
+                    "Content-Encoding is '"
+                            + encoding
+                            + "', but values are stored unchanged: only identity is allowed");
+        }
+        if (exchange.headers().contains(HttpHeaders.CONTENT_RANGE)) {
+            throw RequestRefused.badRequest(
+                    "Content-Range is not supported: a value is always written whole");
+        }
+        String type = exchange.headers().get(HttpHeaders.CONTENT_TYPE);
+        if (type == null || type.isEmpty()) {
+            return DEFAULT_CONTENT_TYPE;
+        }
+        if (type.length() > MAX_CONTENT_TYPE_LENGTH) {
+            throw RequestRefused.badRequest(
+                    "Content-Type has "
+                            + type.length()
+                            + " characters, but at most "
+                            + MAX_CONTENT_TYPE_LENGTH
+                            + " are allowed");
+        }
+        return type;
+    }
+}

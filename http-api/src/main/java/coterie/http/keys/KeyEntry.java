@@ -1,0 +1,193 @@
+package coterie.http.keys;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import coterie.http.edge.Json;
+import coterie.http.edge.PercentText;
+import coterie.http.edge.RequestRefused;
+import coterie.replication.api.TransactionRequest.Part;
+import coterie.replication.register.Condition;
+import coterie.replication.register.Version;
+import coterie.ring.Key;
+import coterie.storage.version.Content;
+import coterie.storage.version.Tombstone;
+import coterie.storage.version.Value;
+import java.io.IOException;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads one entry of a {@link KeysBody}. An unknown member is refused, since a misspelt condition
+ * would let the write through.
+ */
+final class KeyEntry {
+
+    static final List<String> OF_SNAPSHOT = List.of("bucket", "key");
+    static final List<String> OF_TRANSACTION =
+            List.of(
+                    "bucket",
+                    "key",
+                    "ifVersion",
+                    "ifAbsent",
+                    "json",
+                    "text",
+                    "base64",
+                    "delete",
+                    "contentType");
+
+    private static final List<String> VALUES = List.of("json", "text", "base64", "delete");
+
+    /** So much of an offending text is repeated in a problem. */
+    private static final int SHOWN_LENGTH = 80;
+
+    private final int index;
+    private final List<String> allowed;
+    private final Map<String, String> members = new HashMap<>();
+    private byte[] json = {};
+
+    KeyEntry(int index, List<String> allowed) {
+        this.index = index;
+        this.allowed = allowed;
+    }
+
+    /**
+     * Reads the entry at which the parser stands.
+     *
+     * @throws RequestRefused naming what is wrong with it
+     */
+    Part read(JsonParser parser, byte[] body) throws IOException {
+        if (parser.currentToken() != JsonToken.START_OBJECT) {
+            throw wrong(
+                    "is "
+                            + shown(parser.getText())
+                            + ", but must be an object with "
+                            + OF_SNAPSHOT);
+        }
+        while (parser.nextToken() == JsonToken.FIELD_NAME) {
+            String name = parser.currentName();
+            if (!allowed.contains(name) || members.containsKey(name)) {
+                throw wrong(
+                        "has " + shown(name) + ", but may have only " + allowed + ", each once");
+            }
+            members.put(name, member(name, parser, body));
+        }
+        return new Part(key(), condition(), value());
+    }
+
+    private String member(String name, JsonParser parser, byte[] body) throws IOException {
+        JsonToken token = parser.nextToken();
+        if (name.equals("json")) {
+            json = EmbeddedValue.json(parser, body, false);
+            return "";
+        }
+        boolean isFlag = name.equals("ifAbsent") || name.equals("delete");
+        if (token != (isFlag ? JsonToken.VALUE_TRUE : JsonToken.VALUE_STRING)) {
+            throw wrong(name, parser.getText(), isFlag ? "true or omitted" : "a JSON string");
+        }
+        return parser.getText();
+    }
+
+    private Key key() {
+        String bucket = members.get("bucket");
+        String key = members.get("key");
+        if (bucket == null || key == null) {
+            throw wrong("lacks '" + (bucket == null ? "bucket" : "key") + "'");
+        }
+        if (!Key.isBucket(bucket)) {
+            throw wrong(
+                    "bucket",
+                    bucket,
+                    "1 to "
+                            + Key.MAX_BUCKET_LENGTH
+                            + " of A-Za-z0-9._-: the name of a bucket under /v1/strong, because"
+                            + " only strong keys can take part");
+        }
+        if (!UTF_8.newEncoder().canEncode(key)) {
+            throw wrong("has a key with an unpaired surrogate");
+        }
+        byte[] bytes =
+                PercentText.decodeText(key.getBytes(UTF_8), "the key of keys[" + index + "]");
+        if (bytes.length == 0 || bytes.length > Key.MAX_KEY_BYTES) {
+            throw wrong("key", key, "1 to " + Key.MAX_KEY_BYTES + " bytes, not " + bytes.length);
+        }
+        return Key.of(bucket, bytes);
+    }
+
+    private Condition condition() {
+        String text = members.get("ifVersion");
+        boolean isAbsent = members.containsKey("ifAbsent");
+        if (text == null) {
+            return isAbsent ? Condition.Absent.ABSENT : Condition.Always.ALWAYS;
+        }
+        if (isAbsent) {
+            throw wrong("has both ifVersion and ifAbsent, but a key can have only one condition");
+        }
+        Version version = Version.parse(text);
+        if (version == null) {
+            throw wrong(
+                    "ifVersion", text, "a version from a snapshot, or an ETag without its quotes");
+        }
+        return new Condition.Unchanged(version);
+    }
+
+    private @Nullable Value value() {
+        List<String> given = VALUES.stream().filter(members::containsKey).toList();
+        if (given.size() > 1) {
+            throw wrong("has " + given + ", but may have only one of " + VALUES);
+        }
+        if (given.isEmpty() || given.contains("delete")) {
+            if (members.containsKey("contentType")) {
+                throw wrong("has a contentType, but none of json, text and base64");
+            }
+            return given.isEmpty() ? null : Tombstone.TOMBSTONE;
+        }
+        String form = given.getFirst();
+        String text = members.getOrDefault(form, "");
+        try {
+            return switch (form) {
+                case "json" -> new Content(type(Json.CONTENT_TYPE), json);
+                case "base64" ->
+                        new Content(
+                                type(ContentReader.DEFAULT_CONTENT_TYPE),
+                                Base64.getDecoder().decode(text));
+                default -> {
+                    String type = type("text/plain; charset=utf-8");
+                    yield new Content(type, EmbeddedValue.encoded(text, type));
+                }
+            };
+        } catch (IOException | IllegalArgumentException e) {
+            throw wrong("has a " + form + " that cannot be stored: " + e.getMessage());
+        }
+    }
+
+    /** A read sends the type as a header, so it has only what a header can carry. */
+    private String type(String usual) {
+        String type = members.getOrDefault("contentType", usual).strip();
+        int most = ContentReader.MAX_CONTENT_TYPE_LENGTH;
+        if (type.isEmpty()
+                || type.length() > most
+                || type.chars().anyMatch(c -> c < ' ' || c > '~')) {
+            throw wrong("contentType", type, "1 to " + most + " printable ASCII characters");
+        }
+        return type;
+    }
+
+    private static String shown(String text) {
+        return "'"
+                + (text.length() > SHOWN_LENGTH ? text.substring(0, SHOWN_LENGTH) + "…" : text)
+                + "'";
+    }
+
+    private RequestRefused wrong(String name, String given, String rule) {
+        return wrong("has " + shown(given) + " as " + name + ", which must be " + rule);
+    }
+
+    private RequestRefused wrong(String what) {
+        return RequestRefused.badRequest("keys[" + index + "] " + what);
+    }
+}

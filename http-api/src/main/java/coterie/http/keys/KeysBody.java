@@ -1,0 +1,128 @@
+package coterie.http.keys;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import coterie.http.edge.BodyReader;
+import coterie.http.edge.Json;
+import coterie.http.edge.Problem;
+import coterie.http.edge.ProblemCode;
+import coterie.http.edge.RequestRefused;
+import coterie.replication.api.TransactionRequest;
+import coterie.replication.api.TransactionRequest.Part;
+import coterie.ring.Key;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The body of a transaction or a snapshot: {@code {"keys":[…]}}. It is read as a stream, so that a
+ * JSON value keeps its bytes and builds no tree.
+ */
+final class KeysBody {
+
+    private KeysBody() {}
+
+    /**
+     * The parts of a transaction, in the order of the body.
+     *
+     * @throws RequestRefused naming the entry that is wrong
+     */
+    static List<Part> parts(byte[] body, int maxValueBytes) {
+        List<Part> parts = read(body, KeyEntry.OF_TRANSACTION);
+        long all = 0;
+        for (Part part : parts) {
+            int bytes = part.next() == null ? 0 : part.next().sizeBytes();
+            if (bytes > maxValueBytes) {
+                throw new RequestRefused(
+                        BodyReader.tooLarge("the value of '" + part.key() + "'", maxValueBytes)
+                                .about(part.key()));
+            }
+            all += bytes;
+        }
+        if (all > TransactionRequest.MAX_BYTES) {
+            throw new RequestRefused(tooLarge("the new values", TransactionRequest.MAX_BYTES));
+        }
+        return parts;
+    }
+
+    /** The same of a snapshot. */
+    static List<Key> keys(byte[] body) {
+        return read(body, KeyEntry.OF_SNAPSHOT).stream().map(Part::key).toList();
+    }
+
+    static Problem tooLarge(String values, int limitBytes) {
+        return Problem.of(
+                        ProblemCode.VALUE_TOO_LARGE,
+                        values + " are too large together: at most " + limitBytes + " bytes")
+                .with("limit", limitBytes);
+    }
+
+    private static List<Part> read(byte[] body, List<String> members) {
+        try (JsonParser parser = Json.FACTORY.createParser(body)) {
+            // The parser also takes UTF-16, and knows no offsets then.
+            if (parser.nextToken() != JsonToken.START_OBJECT
+                    || parser.currentTokenLocation().getByteOffset() < 0) {
+                throw RequestRefused.badRequest("the body must be a JSON object in UTF-8");
+            }
+            List<Part> parts = List.of();
+            while (parser.nextToken() == JsonToken.FIELD_NAME) {
+                String name = parser.currentName();
+                if (!name.equals("keys")
+                        || !parts.isEmpty()
+                        || parser.nextToken() != JsonToken.START_ARRAY) {
+                    throw RequestRefused.badRequest(
+                            "the body has '"
+                                    + name
+                                    + "', but must have one array 'keys' and nothing else");
+                }
+                parts = entries(parser, body, members);
+            }
+            if (parser.nextToken() != null) {
+                throw RequestRefused.badRequest(
+                        "the body is not JSON: unexpected text follows the object");
+            }
+            if (parts.isEmpty()) {
+                throw wrongCount(0);
+            }
+            return parts;
+        } catch (IOException e) {
+            throw Json.notJson(e);
+        }
+    }
+
+    private static List<Part> entries(JsonParser parser, byte[] body, List<String> members)
+            throws IOException {
+        Map<Key, Part> parts = new LinkedHashMap<>();
+        int count = 0;
+        for (; parser.nextToken() != JsonToken.END_ARRAY; count++) {
+            if (count >= TransactionRequest.MAX_KEYS) {
+                parser.skipChildren();
+                continue;
+            }
+            Part part = new KeyEntry(count, members).read(parser, body);
+            if (parts.put(part.key(), part) != null) {
+                throw RequestRefused.badRequest(
+                        "keys["
+                                + count
+                                + "] repeats '"
+                                + part.key()
+                                + "', but each key may appear only once");
+            }
+        }
+        if (count > TransactionRequest.MAX_KEYS) {
+            throw wrongCount(count);
+        }
+        return List.copyOf(parts.values());
+    }
+
+    private static RequestRefused wrongCount(int count) {
+        String detail =
+                "the body names "
+                        + count
+                        + " keys, but must name 1 to "
+                        + TransactionRequest.MAX_KEYS;
+        return new RequestRefused(
+                Problem.badRequest(detail).with("limit", TransactionRequest.MAX_KEYS));
+    }
+}

@@ -1,0 +1,128 @@
+package coterie.http.keys;
+
+import coterie.http.edge.HttpExchange;
+import coterie.http.edge.KeyPath;
+import coterie.http.edge.Numbers;
+import coterie.http.edge.PercentText;
+import coterie.http.edge.RequestRefused;
+import coterie.http.edge.RequestTarget;
+import coterie.replication.api.Count;
+import coterie.replication.api.Failure;
+import coterie.replication.api.KeyValueStore;
+import coterie.replication.api.ListOutcome;
+import coterie.replication.api.ListRequest;
+import coterie.replication.cluster.ClusterView;
+import coterie.ring.Key;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** {@code GET /v1/kv/{bucket}}: a bucket's keys, page by page; the same for strong ones. */
+public final class ListRoute {
+
+    private static final int DEFAULT_LIMIT = 1_000;
+    private static final Set<String> PARAMETERS = Set.of("prefix", "after", "limit");
+    private static final byte[] NO_PREFIX = {};
+
+    private final KeyValueStore store;
+    private final ClusterView cluster;
+    private final int mostKeys;
+
+    public ListRoute(KeyValueStore store, ClusterView cluster, int mostKeys) {
+        this.mostKeys = mostKeys;
+        this.store = store;
+        this.cluster = cluster;
+    }
+
+    public void list(HttpExchange exchange, RequestTarget target) {
+        String bucket = KeyPath.bucket(target.path());
+        RequestHeaders asked =
+                RequestHeaders.read(
+                        exchange.headers(),
+                        RequestKind.LISTING,
+                        cluster.agreed().bucket(bucket),
+                        cluster.claimants());
+        list(exchange, target, bucket, asked.count(), asked.timeoutNanos(), store::list);
+    }
+
+    /**
+     * Answers with a page of keys.
+     *
+     * @param r how many replicas must have their say, or null where that is not for the client
+     * @param keys tells which there are
+     */
+    public void list(
+            HttpExchange exchange,
+            RequestTarget target,
+            String bucket,
+            @Nullable Count r,
+            long timeoutNanos,
+            BiConsumer<ListRequest, Consumer<ListOutcome>> keys) {
+        Map<String, byte[]> parameters = target.parameters(PARAMETERS);
+        byte[] prefix = key(parameters, "prefix");
+        ListRequest request =
+                new ListRequest(
+                        bucket,
+                        prefix == null ? NO_PREFIX : prefix,
+                        key(parameters, "after"),
+                        Math.min(mostKeys, limit(parameters.get("limit"))),
+                        r,
+                        timeoutNanos);
+        exchange.header(ReadAnswer.COORDINATOR, cluster.self().value())
+                .header(ReadAnswer.EPOCH, cluster.ring().epoch().toString());
+        keys.accept(request, outcome -> exchange.onLoop(() -> answer(exchange, outcome)));
+    }
+
+    private static byte @Nullable [] key(Map<String, byte[]> parameters, String name) {
+        byte[] text = parameters.get(name);
+        if (text == null) {
+            return null;
+        }
+        byte[] key = PercentText.decodeText(text, "query parameter " + name);
+        if (key.length > Key.MAX_KEY_BYTES) {
+            throw RequestRefused.badRequest(
+                    "query parameter "
+                            + name
+                            + " has "
+                            + key.length
+                            + " bytes, but keys have at most "
+                            + Key.MAX_KEY_BYTES);
+        }
+        return key;
+    }
+
+    private static int limit(byte @Nullable [] text) {
+        if (text == null) {
+            return DEFAULT_LIMIT;
+        }
+        String given = new String(text, StandardCharsets.UTF_8);
+        int limit = Numbers.positive(given);
+        if (limit < 1 || limit > ListRequest.MAX_LIMIT) {
+            throw RequestRefused.badRequest(
+                    "query parameter limit is '"
+                            + given
+                            + "', but must be a number from 1 to "
+                            + ListRequest.MAX_LIMIT);
+        }
+        return limit;
+    }
+
+    private static void answer(HttpExchange exchange, ListOutcome outcome) {
+        switch (outcome) {
+            case ListOutcome.Listed listed -> {
+                Map<String, Object> document = new LinkedHashMap<>();
+                document.put("keys", listed.keys().stream().map(PercentText::encode).toList());
+                byte[] next = listed.next();
+                if (next != null) {
+                    document.put("next", PercentText.encode(next));
+                }
+                exchange.json(200, document);
+            }
+            case Failure failure -> exchange.problem(Failures.problem(failure, false));
+        }
+    }
+}

@@ -1,0 +1,174 @@
+package coterie.http.keys;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import coterie.http.edge.Json;
+import coterie.http.edge.PercentText;
+import coterie.replication.api.StrongOutcome;
+import coterie.ring.Key;
+import coterie.storage.version.Content;
+import coterie.storage.version.Sibling;
+import coterie.storage.version.Siblings;
+import coterie.storage.version.Tombstone;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.Charset;
+import java.nio.charset.CodingErrorAction;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeFormatterBuilder;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * All siblings of a key in one JSON document; of a strong key its one value, in the same form.
+ *
+ * <p>A JSON value is embedded as it was written, character for character, so that no number loses a
+ * digit on the way through somebody's floating point.
+ */
+public final class ObjectDocument {
+
+    public static final String CONTENT_TYPE = "application/vnd.coterie.object+json";
+
+    private static final DateTimeFormatter MILLIS =
+            new DateTimeFormatterBuilder().appendInstant(3).toFormatter(Locale.ROOT);
+
+    private ObjectDocument() {}
+
+    /**
+     * The document's bytes.
+     *
+     * @param token the opaque context
+     */
+    public static byte[] toJson(Key key, String token, Siblings siblings) {
+        ByteArrayOutputStream bytes =
+                new ByteArrayOutputStream(
+                        256 * (1 + siblings.values().size())
+                                + (int) (siblings.sizeBytes() / 3 * 4));
+        try (JsonGenerator json = Json.FACTORY.createGenerator(bytes)) {
+            begin(key, json);
+            json.writeStringField("context", token);
+            json.writeArrayFieldStart("siblings");
+            for (Sibling sibling : siblings.values()) {
+                write(sibling, json);
+            }
+            json.writeEndArray();
+            json.writeEndObject();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return bytes.toByteArray();
+    }
+
+    /** That of a strong key, with the version of its value. */
+    public static byte[] toJson(Key key, String version, Content content) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream(256 + content.sizeBytes());
+        try (JsonGenerator json = Json.FACTORY.createGenerator(bytes)) {
+            begin(key, json);
+            json.writeStringField("version", version);
+            json.writeArrayFieldStart("siblings");
+            json.writeStartObject();
+            json.writeStringField("contentType", content.contentType());
+            writeValue(content, json);
+            json.writeEndObject();
+            json.writeEndArray();
+            json.writeEndObject();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return bytes.toByteArray();
+    }
+
+    /** A snapshot: the keys in this order, each with its version and value if it has one. */
+    public static byte[] toJson(List<Key> keys, Map<Key, StrongOutcome.Found> values) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (JsonGenerator json = Json.FACTORY.createGenerator(bytes)) {
+            json.writeStartObject();
+            json.writeArrayFieldStart("keys");
+            for (Key key : keys) {
+                begin(key, json);
+                StrongOutcome.Found found = values.get(key);
+                if (found != null) {
+                    json.writeStringField("version", found.version().toString());
+                    json.writeStringField("contentType", found.content().contentType());
+                    writeValue(found.content(), json);
+                }
+                json.writeEndObject();
+            }
+            json.writeEndArray();
+            json.writeEndObject();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return bytes.toByteArray();
+    }
+
+    private static void begin(Key key, JsonGenerator json) throws IOException {
+        json.writeStartObject();
+        json.writeStringField("bucket", key.bucket());
+        json.writeStringField("key", PercentText.encode(key.bytes()));
+    }
+
+    private static void write(Sibling sibling, JsonGenerator json) throws IOException {
+        json.writeStartObject();
+        json.writeStringField("dot", sibling.dot().toString());
+        switch (sibling.value()) {
+            case Tombstone _ -> json.writeBooleanField("deleted", true);
+            case Content content -> json.writeStringField("contentType", content.contentType());
+        }
+        json.writeStringField(
+                "writtenAt", MILLIS.format(Instant.ofEpochMilli(sibling.writtenAtMillis())));
+        if (sibling.value() instanceof Content content) {
+            writeValue(content, json);
+        }
+        json.writeEndObject();
+    }
+
+    /**
+     * The value comes last, so that who cuts the document apart finds its bytes between a colon and
+     * a brace.
+     */
+    private static void writeValue(Content content, JsonGenerator json) throws IOException {
+        MediaType type = MediaType.of(content.contentType());
+        if (type.isJson()) {
+            String text = decode(content.bytes(), StandardCharsets.UTF_8);
+            if (text != null && Json.isValue(text)) {
+                json.writeFieldName("json");
+                json.writeRawValue(text);
+                return;
+            }
+        }
+        Charset charset = type.charset();
+        String text =
+                type.isText() && charset != null && charset.canEncode()
+                        ? decode(content.bytes(), charset)
+                        : null;
+        if (text != null && Arrays.equals(text.getBytes(charset), content.bytes())) {
+            json.writeStringField("text", text);
+        } else {
+            // The JDK encodes with vector instructions, and Jackson three bytes at a time.
+            byte[] encoded = Base64.getEncoder().encode(content.bytes());
+            json.writeFieldName("base64");
+            json.writeRawUTF8String(encoded, 0, encoded.length);
+        }
+    }
+
+    private static @Nullable String decode(byte[] bytes, Charset charset) {
+        try {
+            return charset.newDecoder()
+                    .onMalformedInput(CodingErrorAction.REPORT)
+                    .onUnmappableCharacter(CodingErrorAction.REPORT)
+                    .decode(ByteBuffer.wrap(bytes))
+                    .toString();
+        } catch (CharacterCodingException e) {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,54 @@
+package coterie.http.keys;
+
+import coterie.http.edge.AdmissionControl;
+import coterie.http.edge.BodyReader;
+import coterie.http.edge.HttpExchange;
+import coterie.http.edge.Problem;
+import coterie.http.edge.Reception;
+import coterie.replication.agreed.Grant;
+import coterie.replication.api.Failure;
+import coterie.replication.lock.GivenTokens;
+import coterie.replication.lock.LockName;
+import coterie.replication.register.Fence;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets a request to strong keys begin once its loop can bear it and its lock is known to have given
+ * its token.
+ */
+public record StrongAdmission(AdmissionControl admission, GivenTokens tokens) {
+
+    /**
+     * As {@link AdmissionControl#enter}; {@code begin} may be called on any thread.
+     *
+     * @param failed hears why the lock could not be read
+     */
+    void enter(
+            HttpExchange exchange,
+            long timeoutNanos,
+            @Nullable BodyReader body,
+            @Nullable Fence fence,
+            Consumer<Failure> failed,
+            LongConsumer begin) {
+        if (fence == null) {
+            admission.enter(exchange, timeoutNanos, body, begin);
+            return;
+        }
+        Reception.require(exchange, Grant.Role.WRITE, LockName.scopeOf(fence.lock()));
+        long deadline = System.nanoTime() + timeoutNanos;
+        Runnable given = () -> begin.accept(Math.max(1, deadline - System.nanoTime()));
+        LongConsumer unknown =
+                newest -> {
+                    BodyReader.releaseIfAny(body);
+                    Problem problem = LockRoutes.unknownToken(fence.lock(), fence.token(), newest);
+                    exchange.onLoop(() -> exchange.problem(problem));
+                };
+        admission.enter(
+                exchange,
+                timeoutNanos,
+                body,
+                left -> tokens.check(fence, left, given, unknown, failed));
+    }
+}

@@ -1,0 +1,257 @@
+package coterie.http.keys;
+
+import coterie.http.edge.HeaderValues;
+import coterie.http.edge.Problem;
+import coterie.http.edge.ProblemCode;
+import coterie.http.edge.RequestRefused;
+import coterie.replication.lock.LockName;
+import coterie.replication.register.Condition;
+import coterie.replication.register.Fence;
+import coterie.replication.register.Version;
+import coterie.ring.Key;
+import io.vertx.core.MultiMap;
+import io.vertx.core.http.HttpHeaders;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** What the headers of a request to a strong key may say. */
+public final class StrongHeaders {
+
+    /** They choose a guarantee, and a strong key has one alone. */
+    private static final List<CharSequence> OF_ORDINARY_KEYS =
+            List.of(
+                    RequestHeaders.N,
+                    RequestHeaders.R,
+                    RequestHeaders.W,
+                    RequestHeaders.QUORUM,
+                    RequestHeaders.CONTEXT,
+                    RequestHeaders.SESSION);
+
+    public static final String REQUEST_ID = "Coterie-Request-Id";
+
+    public static final String FENCE = "Coterie-Fence";
+
+    /** Repeats the entity tag, which proxies change when they compress a response. */
+    static final CharSequence VERSION = HttpHeaders.createOptimized("Coterie-Version");
+
+    /** A lock's name is made of what a bucket's is; more digits are above any token. */
+    private static final Pattern FENCED = Pattern.compile("([^=]+)=([0-9]{1,19})");
+
+    private static final String IF_MATCH = "If-Match";
+    private static final String IF_NONE_MATCH = "If-None-Match";
+
+    private StrongHeaders() {}
+
+    /**
+     * Checks the headers that no strong key takes.
+     *
+     * @throws RequestRefused naming the one that is there all the same
+     */
+    static void refuseOthers(MultiMap headers) {
+        for (CharSequence name : OF_ORDINARY_KEYS) {
+            if (headers.contains(name)) {
+                throw RequestRefused.badRequest(
+                        name
+                                + " applies only to ordinary keys, under /v1/kv; a strong key"
+                                + " always uses a majority of its primaries");
+            }
+        }
+        String consistency = HeaderValues.only(headers, RequestHeaders.CONSISTENCY);
+        if (consistency != null && !consistency.equals("linearizable")) {
+            throw RequestRefused.badRequest(
+                    RequestHeaders.CONSISTENCY
+                            + " is '"
+                            + consistency
+                            + "', but a strong key is always linearizable");
+        }
+    }
+
+    /**
+     * Checks the headers of a request whose body names the keys.
+     *
+     * @throws RequestRefused naming one that would be without effect there
+     */
+    static void refuseThoseOfOneKey(MultiMap headers) {
+        refuseOthers(headers);
+        for (String name : List.of(IF_MATCH, IF_NONE_MATCH, REQUEST_ID)) {
+            if (headers.contains(name)) {
+                throw RequestRefused.badRequest(
+                        name
+                                + " applies only to requests for one key; a transaction has its"
+                                + " conditions in the body and its id in the path");
+            }
+        }
+    }
+
+    /**
+     * The id under which a write takes effect once, or null.
+     *
+     * @throws RequestRefused where it is none
+     */
+    static @Nullable String requestId(MultiMap headers) {
+        String id = HeaderValues.only(headers, REQUEST_ID);
+        if (id != null && !Key.isBucket(id)) {
+            throw RequestRefused.badRequest(
+                    REQUEST_ID
+                            + " is '"
+                            + id
+                            + "', but must be 1 to "
+                            + Key.MAX_BUCKET_LENGTH
+                            + " of A-Za-z0-9._-");
+        }
+        return id;
+    }
+
+    /** Why a write under an id that was used before changed nothing. */
+    static Problem idInUse(MultiMap headers, Key key) {
+        return Problem.of(
+                ProblemCode.ID_IN_USE,
+                REQUEST_ID
+                        + " is '"
+                        + headers.get(REQUEST_ID)
+                        + "', but a write of '"
+                        + key
+                        + "' with another value or condition has already used that id");
+    }
+
+    /**
+     * The condition of a write.
+     *
+     * @throws RequestRefused where it is none that a write can have
+     */
+    static Condition condition(MultiMap headers) {
+        String match = HeaderValues.only(headers, IF_MATCH);
+        String noneMatch = HeaderValues.only(headers, IF_NONE_MATCH);
+        if (match != null && noneMatch != null) {
+            throw RequestRefused.badRequest(
+                    "If-Match and If-None-Match are both given, but a write can have only one"
+                            + " condition");
+        }
+        if (match != null) {
+            return match.equals("*")
+                    ? Condition.Unchanged.ANY
+                    : new Condition.Unchanged(version(match));
+        }
+        if (noneMatch == null) {
+            return Condition.Always.ALWAYS;
+        }
+        if (!noneMatch.equals("*")) {
+            throw RequestRefused.badRequest(
+                    "If-None-Match is '" + noneMatch + "', but must be * on a write");
+        }
+        return Condition.Absent.ABSENT;
+    }
+
+    private static Version version(String match) {
+        String tag = match.startsWith("W/") ? match.substring(2) : match;
+        boolean isQuoted = tag.length() > 2 && tag.startsWith("\"") && tag.endsWith("\"");
+        Version version = isQuoted ? Version.parse(tag.substring(1, tag.length() - 1)) : null;
+        if (version == null) {
+            throw RequestRefused.badRequest(
+                    "If-Match is '"
+                            + match
+                            + "', but on a write it must be * or one ETag in double quotes");
+        }
+        return version;
+    }
+
+    /**
+     * The lock's token with which a request comes, or null.
+     *
+     * @throws RequestRefused where it is none
+     */
+    static @Nullable Fence fence(MultiMap headers) {
+        String text = HeaderValues.only(headers, FENCE);
+        if (text == null) {
+            return null;
+        }
+        Matcher matcher = FENCED.matcher(text);
+        if (matcher.matches() && LockName.isValid(matcher.group(1))) {
+            long token = Long.parseUnsignedLong(matcher.group(2));
+            if (token >= 0) {
+                return new Fence(matcher.group(1), token);
+            }
+        }
+        throw RequestRefused.badRequest(
+                FENCE
+                        + " is '"
+                        + text
+                        + "', but must be NAME=TOKEN: the lock's name, 1 to "
+                        + Key.MAX_BUCKET_LENGTH
+                        + " of A-Za-z0-9._:/-, and its fencing token, from 0 to "
+                        + Long.MAX_VALUE);
+    }
+
+    /**
+     * Refuses a token where there is no key that could remember it.
+     *
+     * @throws RequestRefused where there is one
+     */
+    static void refuseFence(MultiMap headers) {
+        if (headers.contains(FENCE)) {
+            throw RequestRefused.badRequest(
+                    FENCE
+                            + " applies only to one strong key or a transaction, not to an ordinary"
+                            + " key, a listing or a snapshot");
+        }
+    }
+
+    /**
+     * Why a request was kept out.
+     *
+     * @param by what has touched the key
+     */
+    static Problem fenced(MultiMap headers, Key key, Fence by) {
+        String fence = FENCE + " is " + headers.get(FENCE) + ", but '" + key + "' ";
+        Fence own = fence(headers);
+        if (own == null || (own.lock().equals(by.lock()) && own.token() >= by.token())) {
+            fence = "this id was first sent with another " + FENCE + ", and '" + key + "' ";
+        }
+        return own == null || own.lock().equals(by.lock())
+                ? Problem.of(
+                                ProblemCode.FENCED,
+                                fence + "has already seen the fencing token " + by.token())
+                        .with("token", by.token())
+                : Problem.of(
+                        ProblemCode.CONFLICT,
+                        fence + "is guarded by the lock '" + by.lock() + "' and accepts no other");
+    }
+
+    /** The entity tag of a version. */
+    static String tag(Version version) {
+        return "\"" + version + "\"";
+    }
+
+    /**
+     * Why a write changed nothing.
+     *
+     * @param headers with its condition
+     * @param present the version that is there, or null where there is no value
+     */
+    static Problem failedCondition(MultiMap headers, Key key, @Nullable Version present) {
+        String match = headers.get(IF_MATCH);
+        if (present != null && "*".equals(match)) {
+            return Problem.of(
+                    ProblemCode.CONFLICT,
+                    "If-Match is *, but a replica of '"
+                            + key
+                            + "' runs version 0.2.0, which needs an ETag; nothing was written");
+        }
+        return failedCondition(
+                match == null ? "If-None-Match is *" : "If-Match is " + match, key, present);
+    }
+
+    /** The same, with the condition in words. */
+    static Problem failedCondition(String condition, Key key, @Nullable Version present) {
+        if (present == null) {
+            return Problem.of(
+                    ProblemCode.PRECONDITION_FAILED,
+                    condition + ", but there is no value under '" + key + "'");
+        }
+        String there = ", but the value under '" + key + "' has the version " + present;
+        return Problem.of(ProblemCode.PRECONDITION_FAILED, condition + there)
+                .with("version", present.toString());
+    }
+}

@@ -1,0 +1,187 @@
+package coterie.http.keys;
+
+import coterie.http.edge.BodyReader;
+import coterie.http.edge.HeaderValues;
+import coterie.http.edge.HttpExchange;
+import coterie.http.edge.KeyPath;
+import coterie.http.edge.Problem;
+import coterie.http.edge.Reception;
+import coterie.http.edge.RequestMeter;
+import coterie.http.edge.RequestRefused;
+import coterie.http.edge.RequestTarget;
+import coterie.replication.agreed.Grant;
+import coterie.replication.api.Failure;
+import coterie.replication.api.StrongKeys;
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
+import coterie.replication.api.Trace;
+import coterie.replication.register.Condition;
+import coterie.replication.register.Fence;
+import coterie.replication.register.Version;
+import coterie.ring.Key;
+import coterie.storage.version.Content;
+import io.vertx.core.http.HttpHeaders;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** {@code /v1/strong/{bucket}} and the keys below it, each with one linearizable value. */
+public final class StrongRoutes {
+
+    private final StrongKeys keys;
+    private final ListRoute list;
+    private final RequestMeter meter;
+    private final StrongAdmission admission;
+    private final ContentReader contents;
+
+    public StrongRoutes(
+            StrongKeys keys,
+            ListRoute list,
+            RequestMeter meter,
+            StrongAdmission admission,
+            ContentReader contents) {
+        this.keys = keys;
+        this.list = list;
+        this.meter = meter;
+        this.admission = admission;
+        this.contents = contents;
+    }
+
+    public void get(HttpExchange exchange, RequestTarget target) {
+        Key key = key(exchange, target);
+        // The value's type is left out, so that the answer is the same where there is no value.
+        if (Accepted.objectDocument(HeaderValues.listed(exchange, HttpHeaders.ACCEPT), "")) {
+            throw RequestRefused.badRequest(
+                    "Accept requests "
+                            + ObjectDocument.CONTENT_TYPE
+                            + ", but a strong key has no siblings: only its value is returned");
+        }
+        long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
+        Fence fence = StrongHeaders.fence(exchange.headers());
+        if (fence != null) {
+            // The key remembers the token, and refuses lower ones from then on.
+            Reception.require(exchange, Grant.Role.WRITE, key.bucket());
+        }
+        ask(
+                exchange,
+                new StrongRequest(key, null, fence, timeoutNanos, trace(exchange, key)),
+                null);
+    }
+
+    public void put(HttpExchange exchange, RequestTarget target) {
+        Key key = key(exchange, target);
+        Condition condition = StrongHeaders.condition(exchange.headers());
+        String id = StrongHeaders.requestId(exchange.headers());
+        Fence fence = StrongHeaders.fence(exchange.headers());
+        long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
+        contents.read(
+                exchange,
+                (content, body) -> {
+                    StrongRequest.Change change = new StrongRequest.Change(condition, content, id);
+                    ask(
+                            exchange,
+                            new StrongRequest(
+                                    key, change, fence, timeoutNanos, trace(exchange, key)),
+                            body);
+                });
+    }
+
+    public void delete(HttpExchange exchange, RequestTarget target) {
+        Key key = key(exchange, target);
+        Condition condition = StrongHeaders.condition(exchange.headers());
+        String id = StrongHeaders.requestId(exchange.headers());
+        Fence fence = StrongHeaders.fence(exchange.headers());
+        long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
+        StrongRequest.Change change = new StrongRequest.Change(condition, null, id);
+        ask(
+                exchange,
+                new StrongRequest(key, change, fence, timeoutNanos, trace(exchange, key)),
+                null);
+    }
+
+    public void list(HttpExchange exchange, RequestTarget target) {
+        String bucket = KeyPath.bucket(target.path());
+        StrongHeaders.refuseOthers(exchange.headers());
+        StrongHeaders.refuseFence(exchange.headers());
+        long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
+        list.list(exchange, target, bucket, null, timeoutNanos, keys::listStrong);
+    }
+
+    private static @Nullable Trace trace(HttpExchange exchange, Key key) {
+        return exchange.report().trace(key, null, true);
+    }
+
+    private static Key key(HttpExchange exchange, RequestTarget target) {
+        Key key = KeyPath.key(target.path());
+        target.parameters(Set.of());
+        StrongHeaders.refuseOthers(exchange.headers());
+        return key;
+    }
+
+    private void ask(HttpExchange exchange, StrongRequest request, @Nullable BodyReader body) {
+        Consumer<StrongOutcome> ended =
+                outcome -> {
+                    BodyReader.releaseIfAny(body);
+                    exchange.onLoop(() -> answer(exchange, request, outcome));
+                };
+        admission.enter(
+                exchange,
+                request.timeoutNanos(),
+                body,
+                request.fence(),
+                ended::accept,
+                left -> keys.strong(request.within(left), ended));
+    }
+
+    private void answer(HttpExchange exchange, StrongRequest request, StrongOutcome outcome) {
+        if (exchange.isOver()) {
+            exchange.abandon();
+            return;
+        }
+        switch (outcome) {
+            case StrongOutcome.Found found -> value(exchange, found.version(), found.content());
+            case StrongOutcome.Absent _ ->
+                    exchange.problem(
+                            Problem.notFound("there is no value under '" + request.key() + "'")
+                                    .advising(
+                                            "if it is an ordinary key, read it under /v1/kv or without --strong"));
+            case StrongOutcome.Changed changed -> {
+                Version version = changed.version();
+                if (version != null) {
+                    exchange.header(HttpHeaders.ETAG, StrongHeaders.tag(version))
+                            .header(StrongHeaders.VERSION, version.toString());
+                }
+                exchange.end(204);
+            }
+            case StrongOutcome.ConditionFailed failed ->
+                    exchange.problem(
+                            StrongHeaders.failedCondition(
+                                    exchange.headers(), request.key(), failed.present()));
+            case StrongOutcome.Fenced fenced ->
+                    exchange.problem(
+                            StrongHeaders.fenced(exchange.headers(), request.key(), fenced.by()));
+            case StrongOutcome.IdInUse _ ->
+                    exchange.problem(StrongHeaders.idInUse(exchange.headers(), request.key()));
+            case Failure failure -> {
+                boolean isWrite = !request.isRead();
+                if (isWrite) {
+                    meter.writeFailed(failure);
+                }
+                exchange.problem(Failures.problem(failure, isWrite));
+            }
+        }
+    }
+
+    private static void value(HttpExchange exchange, Version version, Content content) {
+        String tag = StrongHeaders.tag(version);
+        exchange.tag(tag).header(StrongHeaders.VERSION, version.toString());
+        Problem failed = ReadAnswer.failedCondition(exchange, tag);
+        if (failed != null) {
+            exchange.problem(failed.with("version", version.toString()));
+        } else if (HeaderValues.isKnown(exchange, tag)) {
+            exchange.end(304);
+        } else {
+            ReadAnswer.endSandboxed(exchange, content);
+        }
+    }
+}

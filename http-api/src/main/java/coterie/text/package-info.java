@@ -1,0 +1,8 @@
+/**
+ * Parses the sizes and durations that users type in settings, commands and requests, and suggests
+ * corrections for misspelt names.
+ */
+@NullMarked
+package coterie.text;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,155 @@
+package coterie.http.admin;
+
+import static coterie.http.BadInputTest.assertProblem;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import coterie.http.ApiServer;
+import coterie.http.RawClient;
+import coterie.ring.NodeId;
+import coterie.storage.HintCount;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.util.List;
+import java.util.zip.GZIPInputStream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The page's files, and what is put together from the members' reports; n3 is out of reach. */
+class ConsoleRoutesTest {
+
+    @AutoClose private final ApiServer api = new ApiServer(3);
+
+    @Test
+    void aFileIsPackedForWhoeverTakesThatAndNotSentTwice() throws IOException {
+        RawClient.Response plain = api.request("GET", "/", "Accept-Encoding: gzip;q=0, br");
+        RawClient.Response packed = api.request("GET", "/", "Accept-Encoding: br, gzip");
+
+        assertThat(plain.text()).startsWith("<!doctype html>");
+        assertThat(plain.given("Content-Security-Policy"))
+                .contains("default-src 'none'")
+                .doesNotContain("unsafe");
+        assertThat(new GZIPInputStream(new ByteArrayInputStream(packed.body())).readAllBytes())
+                .isEqualTo(plain.body());
+        assertThat(api.request("GET", "/", "If-None-Match: " + plain.given("ETag")).status())
+                .isEqualTo(304);
+        assertThat(api.request("GET", "/", "If-None-Match: " + packed.given("ETag")).status())
+                .isEqualTo(200);
+    }
+
+    @Test
+    void nothingButThePagesFilesIsServed() {
+        for (String name : List.of("Safety.class", "..%2Fhttp%2Fopenapi.json", "none.js", "..")) {
+            assertProblem(api.request("GET", "/console/" + name), 404, "not-found", name);
+        }
+    }
+
+    @Test
+    void aLinkFromAnotherSiteOpensThePageAndNothingElse() {
+        assertThat(api.request("GET", "/", "Sec-Fetch-Site: cross-site").status()).isEqualTo(200);
+        assertProblem(
+                api.request("GET", "/v1/caller", "Sec-Fetch-Site: cross-site"), 403, "forbidden");
+    }
+
+    @Test
+    void aValueThatABrowserMightRunIsSandboxed() {
+        for (String type : List.of("text/html", "image/svg+xml", "text/plain, text/html")) {
+            String path = "/v1/kv/b/" + type.length();
+            api.put(path, "x", "Content-Type: " + type);
+
+            assertThat(api.request("GET", path).given("Content-Security-Policy"))
+                    .isEqualTo("sandbox");
+        }
+    }
+
+    @Test
+    void safetyNamesWhoIsMissingAndWhatWaitsForThem() {
+        api.repair.hints =
+                List.of(new HintCount(new NodeId("n3"), 2, 80, api.repair.wallMillis() - 9_000));
+
+        JsonNode safety = api.request("GET", "/v1/cluster/safety").json();
+
+        assertThat(safety.get("verdict").asText()).isEqualTo("degraded");
+        assertThat(safety.at("/nodes/1/hints/0/oldestAgeSeconds").asInt()).isEqualTo(9);
+        assertThat(safety.at("/nodes/2/state").asText()).isEqualTo("unreachable");
+        assertThat(safety.at("/partitions/0/missing")).hasToString("[\"n3\"]");
+    }
+
+    @Test
+    void theReplicasOfAShardWhoseDiskHasFailedAreMissing() {
+        api.isStopped = true;
+
+        JsonNode safety = api.request("GET", "/v1/cluster/safety").json();
+
+        assertThat(safety.get("verdict").asText()).isEqualTo("at-risk");
+        assertThat(safety.at("/partitions/0/missing")).hasSize(3);
+        assertThat(safety.findValuesAsText("text"))
+                .contains("n1 has a shard whose disk has failed. Check the disk, then restart it.");
+    }
+
+    @Test
+    void loadCountsReadsAndWritesAndNoStatusRequests() {
+        api.put("/v1/kv/b/k", "x");
+        api.request("GET", "/v1/kv/b/k");
+        api.request("GET", "/v1/kv/b/k");
+        api.request("GET", "/v1/cluster");
+
+        JsonNode nodes = api.request("GET", "/v1/cluster/load").json().get("nodes");
+
+        assertThat(nodes.at("/0/load/reads").asInt()).isEqualTo(2);
+        assertThat(nodes.at("/0/load/writes").asInt()).isEqualTo(1);
+        assertThat(nodes.at("/0/load/latency/13"))
+                .hasToString("{\"millis\":10000.0,\"requests\":3}");
+        assertThat(nodes.at("/2/load").isNull()).isTrue();
+    }
+
+    @Test
+    void theBucketsSayThatAMemberWasNotHeard() {
+        assertThat(api.request("GET", "/v1/buckets").text())
+                .isEqualTo(
+                        "{\"buckets\":[{\"name\":\"b\",\"strong\":false,\"properties\":{\"n\":3,\"r\":\"quorum\","
+                                + "\"w\":\"quorum\",\"quorum\":\"sloppy\",\"conflict\":\"siblings\"}}],"
+                                + "\"complete\":false}");
+    }
+
+    @Test
+    void storageHasTheVersionAndSizesOfEachMemberThatResponds() {
+        JsonNode nodes = api.request("GET", "/v1/cluster/storage").json().get("nodes");
+
+        assertThat(nodes.at("/0/storage"))
+                .hasToString(
+                        "{\"version\":\"0.1.0\",\"keys\":7,\"diskBytes\":8192,\"freeBytes\":1048576}");
+        assertThat(nodes.at("/2/storage").isNull()).isTrue();
+    }
+
+    @Test
+    void adviceIsOfAllMembersSamples() {
+        JsonNode advice = api.request("GET", "/v1/advice?fresh=50&after=1s&reads=90.5&n=3").json();
+
+        assertThat(advice.get("samples").asInt()).isEqualTo(2 * ApiServer.SAMPLES);
+        assertThat(advice.get("wish"))
+                .hasToString(
+                        "{\"n\":3,\"afterMillis\":1000,\"freshPercent\":50.0,\"readsPercent\":90.5}");
+        assertThat(advice.at("/cheapest/r").asInt()).isEqualTo(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "fresh=100.1, 0 to 100",
+        "fresh=NaN, 0 to 100",
+        "reads=-1, 0 to 100",
+        "after=5, such as 500ms",
+        "after=61s, above 60s",
+        "n=x, a number"
+    })
+    void aWishThatIsNoneIsRefusedByName(String parameter, String allowed) {
+        assertProblem(
+                api.request("GET", "/v1/advice?" + parameter),
+                400,
+                "bad-request",
+                parameter.replaceAll(".*=", ""),
+                allowed);
+    }
+}

@@ -1,0 +1,127 @@
+package coterie.http.keys;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.http.admin.BucketRoutes;
+import coterie.http.admin.MemberPatch;
+import coterie.http.admin.TokenRoutes;
+import coterie.http.edge.HeaderValues;
+import coterie.http.edge.Json;
+import coterie.http.edge.KeyPath;
+import coterie.http.edge.PercentText;
+import coterie.http.edge.RequestRefused;
+import coterie.http.edge.RequestTarget;
+import coterie.replication.api.BucketProperties;
+import coterie.replication.lock.LockName;
+import coterie.replication.register.Version;
+import coterie.ring.Key;
+import coterie.ring.property.Fuzz;
+import coterie.security.Tokens;
+import coterie.storage.version.Actor;
+import coterie.storage.version.CausalContext;
+import coterie.storage.version.Dot;
+import io.vertx.core.MultiMap;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Whatever a client sends is taken, or refused with a problem: nothing makes a {@code 500}. */
+@Tag("fuzzing")
+class RequestFuzzTest {
+
+    private static final Key KEY = Key.of("b", new byte[] {'k'});
+
+    private static void fuzz(Fuzz.Parser<String> parser, String... sound) {
+        Fuzz.texts(List.of(sound), parser, RequestRefused.class);
+    }
+
+    private static void fuzzJson(Fuzz.Parser<byte[]> parser, String sound) {
+        fuzz(text -> parser.parse(text.getBytes(ISO_8859_1)), sound.replace("'", "\""));
+    }
+
+    /** Netty lets no control character into a header's value. */
+    private static MultiMap headers(String values, String... names) {
+        MultiMap headers = MultiMap.caseInsensitiveMultiMap();
+        String[] each = values.replaceAll("\\p{Cntrl}", "").split("~", -1);
+        for (int i = 0; i < Math.min(each.length, names.length); i++) {
+            headers.add(names[i], each[i].strip());
+        }
+        return headers;
+    }
+
+    @Test
+    void targetsAreReadOrRefused() {
+        fuzz(
+                text -> RequestTarget.of(text).parameters(Set.of("a", "b")),
+                "http://h/v1/kv/b?a=%41&b",
+                "/x?a=1");
+        fuzz(
+                text ->
+                        assertThat(KeyPath.key("/v1/kv/" + text + "/k").bucket())
+                                .isEqualTo(KeyPath.subject("/v1/kv/" + text + "/k")),
+                "b%61/a%2F%ff");
+        fuzz(
+                text ->
+                        assertThat(
+                                        PercentText.decode(
+                                                PercentText.encode(text.getBytes(ISO_8859_1))))
+                                .isEqualTo(text.getBytes(ISO_8859_1)),
+                "100%\303\274");
+    }
+
+    @Test
+    void headersAreReadOrRefused() {
+        fuzz(
+                text ->
+                        RequestHeaders.read(
+                                headers(
+                                        text,
+                                        "Coterie-N",
+                                        "Coterie-R",
+                                        "Coterie-Quorum",
+                                        "Coterie-Timeout-Ms",
+                                        "Coterie-Consistency"),
+                                RequestKind.READ,
+                                BucketProperties.DEFAULT,
+                                3),
+                "3~2~strict~500~eventual",
+                "2~all");
+        fuzz(
+                text -> StrongHeaders.condition(headers(text, "If-Match", "If-None-Match")),
+                StrongHeaders.tag(new Version(0xab, 7)));
+        fuzz(text -> StrongHeaders.fence(headers(text, "Coterie-Fence")), "lock=17");
+        fuzz(text -> MediaType.of(text).charset(), "text/plain; a=b; charset=\"utf-8\"");
+        fuzz(
+                text -> Accepted.objectDocument(text, "a/b"),
+                ObjectDocument.CONTENT_TYPE + ";q=0.5, a/*;q=0.25, */*");
+        fuzz(text -> HeaderValues.listsTag(text, "\"c\""), "W/\"a\", \"b\"");
+        fuzz(Tokens::nameOf, "name." + "s".repeat(32));
+        CausalContext context = CausalContext.of(List.of(new Dot(new Actor(1, 1), 3)), List.of());
+        Fuzz.texts(
+                List.of(ContextTokens.encode(KEY, context, 5L)),
+                text -> ContextTokens.decode(KEY, text),
+                IllegalArgumentException.class);
+    }
+
+    @Test
+    void bodiesAreReadOrRefused() {
+        fuzzJson(
+                body -> KeysBody.parts(body, 100),
+                "{'keys':[{'bucket':'b','key':'%41','ifAbsent':true,'json':[1]}, "
+                        + "{'bucket':'b','key':'t','contentType':'text/x;charset=latin1','text':'x'}, "
+                        + "{'bucket':'b','key':'c','base64':'AA=='}]}");
+        fuzzJson(
+                body -> LockBody.take(new LockName("l"), body),
+                "{'owner':'a','ttl':'10s','wait':'1s'}");
+        fuzzJson(LockBody::token, "{'token':17}");
+        fuzzJson(body -> MemberPatch.of(Json.object(body)), "{'weight':2,'zone':'a'}");
+        fuzzJson(
+                body -> BucketRoutes.properties(Json.object(body), 3),
+                "{'n':3,'r':2,'w':'all','quorum':'strict','conflict':'siblings'}");
+        fuzzJson(
+                body -> TokenRoutes.credential("a", Json.object(body)),
+                "{'roles':['read:a*','admin'],'certificate':true}");
+    }
+}

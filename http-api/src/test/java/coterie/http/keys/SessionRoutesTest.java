@@ -1,0 +1,87 @@
+package coterie.http.keys;
+
+import static coterie.http.BadInputTest.assertProblem;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.http.ApiServer;
+import coterie.http.FakeStore;
+import coterie.replication.agreed.Command;
+import coterie.replication.api.Failure;
+import coterie.replication.api.Quorum;
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** How a session is asked for, and what does not go with it. */
+class SessionRoutesTest {
+
+    private static final String K = "/v1/kv/b/k";
+    private static final String SESSION = "Coterie-Consistency: session";
+
+    @AutoClose private final ApiServer api = new ApiServer(3);
+
+    @ParameterizedTest
+    @ValueSource(strings = {SESSION, "Coterie-Session: anything"})
+    void eitherHeaderAsksForOne(String header) {
+        assertThat(api.put(K, "x", header, "Coterie-W: all").header("Coterie-Session"))
+                .isEqualTo("1");
+        assertThat(api.request("GET", K, header, "Coterie-Quorum: strict").text()).isEqualTo("x");
+
+        assertThat(api.store.puts.getLast().kind()).isEqualTo(Quorum.Kind.SESSION);
+        assertThat(api.store.gets.getLast().kind()).isEqualTo(Quorum.Kind.SESSION);
+        assertThat(api.request("GET", K).header("Coterie-Session")).isNull();
+    }
+
+    @Test
+    void nothingMayWeakenIt() {
+        assertProblem(
+                api.put(K, "x", SESSION, "Coterie-W: one"),
+                400,
+                "invalid-quorum",
+                "Coterie-W is 1",
+                "at least 2");
+        for (String header : List.of("Coterie-R: 1", "Coterie-N: 3", "Coterie-Quorum: sloppy")) {
+            assertProblem(
+                    api.request("GET", K, SESSION, header),
+                    400,
+                    "invalid-quorum",
+                    header.substring(0, header.indexOf(':')));
+        }
+        assertProblem(
+                api.request("GET", K + "?replica=n1", SESSION), 400, "bad-request", "?replica=");
+        assertProblem(api.request("GET", "/v1/kv/b", SESSION), 400, "bad-request", "a listing");
+        assertProblem(
+                api.request("GET", K, "Coterie-Session: 1", "Coterie-Consistency: eventual"),
+                400,
+                "bad-request",
+                "with Coterie-Session");
+    }
+
+    @Test
+    void withoutAMajorityItSaysWhatGoesOn() {
+        for (Failure failure :
+                List.of(
+                        new Failure.NoLease(FakeStore.N1),
+                        new Failure.QuorumNotMet(2, 1, List.of(), Failure.Outcome.NOTHING_DONE))) {
+            api.store.nextRead = failure;
+            assertProblem(api.request("GET", K, SESSION), 503, "quorum-not-met", "retry without");
+        }
+    }
+
+    @Test
+    void aBucketShowsEachEarlierNUntilItIsToldToForget() {
+        String bucket = "/v1/buckets/b";
+        api.store.propose(new Command.SetStrongCopies(3), 1, _ -> {});
+        api.put(bucket, "{\"n\":5}");
+        api.put(bucket, "{\"n\":2}");
+        assertThat(api.request("GET", bucket).header("Coterie-Earlier-N")).isEqualTo("3, 5");
+
+        assertProblem(
+                api.put(bucket + "?forget=all", "{}"), 400, "bad-request", "'all'", "earlier-n");
+        api.put(bucket + "?forget=earlier-n", "{\"n\":2}");
+
+        assertThat(api.request("GET", bucket).header("Coterie-Earlier-N")).isNull();
+    }
+}

@@ -1,0 +1,213 @@
+package coterie.http.keys;
+
+import static coterie.http.BadInputTest.assertProblem;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import coterie.http.ApiServer;
+import coterie.http.FakeStrongKeys;
+import coterie.http.RawClient;
+import coterie.replication.api.Failure;
+import coterie.replication.api.SnapshotOutcome;
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.TransactionOutcome;
+import coterie.replication.api.TransactionRequest.Part;
+import coterie.replication.register.Condition;
+import coterie.replication.register.Fence;
+import coterie.replication.register.Version;
+import coterie.ring.Key;
+import coterie.storage.version.Content;
+import coterie.storage.version.Tombstone;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What the bodies of transactions and snapshots come to, and how their outcomes are told. */
+class TransactionRoutesTest {
+
+    private static final String T = "/v1/transactions/t1";
+    private static final Key K = Key.of("b", new byte[] {'k'});
+    private static final String CHECK = "{'bucket':'b','key':'k','ifVersion':'a-1'}";
+
+    private final FakeStrongKeys strong = new FakeStrongKeys();
+
+    @AutoClose private final ApiServer api = new ApiServer(3, strong);
+
+    private static String body(String entries) {
+        return ("{'keys':[" + entries + "]}").replace('\'', '"');
+    }
+
+    private static String entries(int count, String more) {
+        return IntStream.range(0, count)
+                .mapToObj(i -> "{'bucket':'b','key':'k" + i + "'" + more + "}")
+                .collect(Collectors.joining(","));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '`',
+            value = {
+                "'json': {'a': 1.10, 'a': 1e999}|application/json|{'a': 1.10, 'a': 1e999}",
+                "'json':12345678901234567890123|application/json|12345678901234567890123",
+                "'json':null|application/json|null",
+                "'json':'ü\\n'|application/json|'ü\\n'",
+                "'text':'\\u00fc'|text/plain; charset=utf-8|ü",
+                "'text':''|text/plain; charset=utf-8|``",
+                "'base64':'aGk='|application/octet-stream|hi",
+                "'base64':'aGk=','contentType':'image/png'|image/png|hi"
+            })
+    void aValueKeepsItsBytes(String value, String type, String bytes) {
+        for (String mark : List.of("", "\uFEFF")) {
+            RawClient.Response answer =
+                    api.put(T, mark + body("{" + value + " ,'bucket':'b','key':'%6B'}"));
+
+            assertThat(answer.text()).isEqualTo("{\"version\":\"c0ffee-0\"}");
+            assertThat(strong.transactions().getLast().parts())
+                    .containsExactly(
+                            new Part(
+                                    K,
+                                    Condition.Always.ALWAYS,
+                                    new Content(type, bytes.replace('\'', '"').getBytes(UTF_8))));
+        }
+    }
+
+    @Test
+    void aKeyMayBeCheckedOrDeleted() {
+        api.put(T, body(CHECK + ",{'bucket':'c','key':'k','ifAbsent':true,'delete':true}"));
+
+        assertThat(strong.transactions().getLast().parts())
+                .containsExactly(
+                        new Part(K, new Condition.Unchanged(new Version(10, 1)), null),
+                        new Part(
+                                Key.of("c", K.bytes()),
+                                Condition.Absent.ABSENT,
+                                Tombstone.TOMBSTONE));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '`',
+            value = {
+                "{'bucket':'b','key':'%6b'}|repeats 'b/k'",
+                "{'bucket':'/v1/kv/carts','key':'x'}|only strong keys can take part",
+                "{'bucket':'~transactions','key':'x'}|'~transactions' as bucket",
+                "{'bucket':'b'}|lacks 'key'",
+                "{'bucket':'b','key':''}|1 to 400 bytes",
+                "{'bucket':'b','key':7}|a JSON string",
+                "{'bucket':'b','key':'100%'}|%25",
+                "{'bucket':'b','key':'\\ud800'}|surrogate",
+                "{'bucket':'b','key':'x','key':'y'}|each once",
+                "{'bucket':'b','key':'x','ifversion':'a-1'}|has 'ifversion'",
+                "{'bucket':'b','key':'x','ifVersion':null}|'null' as ifVersion",
+                "{'bucket':'b','key':'x','ifVersion':'new'}|'new' as ifVersion",
+                "{'bucket':'b','key':'x','ifVersion':'a-1','ifAbsent':true}|one condition",
+                "{'bucket':'b','key':'x','ifAbsent':false}|true or omitted",
+                "{'bucket':'b','key':'x','json':1,'delete':true}|[json, delete]",
+                "{'bucket':'b','key':'x','base64':'!'}|base64",
+                "{'bucket':'b','key':'x','contentType':'a/b'}|has a contentType",
+                "{'bucket':'b','key':'x','text':'','contentType':'\\u0000expiring'}|printable",
+                "'/v1/kv/b/x'|must be an object"
+            })
+    void aWrongEntryIsNamed(String entry, String words) {
+        assertProblem(api.put(T, body(CHECK + "," + entry)), 400, "bad-request", "keys[1]", words);
+        assertThat(strong.transactions()).isEmpty();
+    }
+
+    @Test
+    void aBodyThatIsCutShortAnywhereIsRefusedAndCountsNoMore() {
+        String whole = body(CHECK + "," + entries(4, ",'json':[1,'x']"));
+        for (int length = 0; length < whole.length(); length++) {
+            assertProblem(api.put(T, whole.substring(0, length)), 400, "bad-request");
+        }
+        assertProblem(api.put(T, whole + whole), 400, "bad-request", "unexpected text follows");
+        assertThat(api.put(T, whole).status()).isEqualTo(200);
+        assertThatThrownBy(() -> KeysBody.keys(whole.getBytes(StandardCharsets.UTF_16)))
+                .hasMessageContaining("UTF-8");
+    }
+
+    @Test
+    void theLimitsAreNamed() {
+        assertThat(api.put(T, body(entries(64, ""))).status()).isEqualTo(200);
+        assertProblem(api.put(T, body(entries(65, ""))), 400, "bad-request", "65 keys", "1 to 64");
+        assertProblem(api.put(T, body("")), 400, "bad-request", "0 keys");
+        assertProblem(api.put(T + "%20", body(CHECK)), 400, "bad-request", "'t1 '", "1 to 64");
+        assertProblem(
+                api.put(T, body(CHECK), "If-None-Match: *"), 400, "bad-request", "If-None-Match");
+        assertProblem(
+                api.put(T, body(CHECK), "Coterie-Fence: job=1"),
+                400,
+                "bad-request",
+                "has never been acquired");
+        assertProblem(
+                api.put(T, body(entries(1, ",'text':'" + "x".repeat(1_001) + "'"))),
+                413,
+                "value-too-large",
+                "'b/k0'",
+                "1000");
+        String mebibyte = ",'text':'" + "x".repeat(1 << 20) + "'";
+        assertThat(KeysBody.parts(body(entries(4, mebibyte)).getBytes(UTF_8), 1 << 20)).hasSize(4);
+        assertThatThrownBy(
+                        () -> KeysBody.parts(body(entries(5, mebibyte)).getBytes(UTF_8), 1 << 20))
+                .hasMessageContaining("4194304");
+    }
+
+    private RawClient.Response ending(TransactionOutcome outcome) {
+        strong.decisions.add(outcome);
+        return api.put(T, body(CHECK));
+    }
+
+    @Test
+    void eachOutcomeSaysWhichKeyAndWhetherItIsFinal() {
+        RawClient.Response other =
+                ending(
+                        new TransactionOutcome.Refused(
+                                K, new StrongOutcome.ConditionFailed(new Version(10, 2))));
+        assertProblem(other, 412, "precondition-failed", "ifVersion is a-1");
+        assertThat(other.text()).endsWith("\"version\":\"a-2\",\"bucket\":\"b\",\"key\":\"k\"}");
+        assertProblem(
+                ending(new TransactionOutcome.Refused(K, new StrongOutcome.ConditionFailed(null))),
+                412,
+                "precondition-failed",
+                "no value under 'b/k'");
+        assertProblem(
+                ending(
+                        new TransactionOutcome.Refused(
+                                K, new StrongOutcome.Fenced(new Fence("job", 2)))),
+                412,
+                "fenced",
+                "token 2");
+        assertProblem(ending(StrongOutcome.IdInUse.ID_IN_USE), 409, "id-in-use", "'t1'");
+        RawClient.Response contended = ending(new Failure.Contended(K));
+        assertProblem(contended, 503, "contended", "'b/k'", "send the same request again");
+        assertThat(contended.json().path("outcome").asText()).isEqualTo("unknown");
+    }
+
+    @Test
+    void aSnapshotShowsTheKeysInTheOrderAsked() {
+        api.put("/v1/strong/b/k", "1.10", "Content-Type: application/json");
+        String asked = body("{'bucket':'b','key':'none'},{'bucket':'b','key':'k'}");
+
+        assertThat(api.send("POST", "/v1/snapshot", asked).text())
+                .isEqualTo(
+                        body(
+                                "{'bucket':'b','key':'none'},{'bucket':'b','key':'k',"
+                                        + "'version':'c0ffee-1','contentType':'application/json','json':1.10}"));
+        assertProblem(
+                api.send("POST", "/v1/snapshot", body(CHECK)), 400, "bad-request", "'ifVersion'");
+        assertProblem(
+                api.send("POST", "/v1/snapshot", asked, "Coterie-Fence: job=1"),
+                400,
+                "bad-request",
+                "snapshot");
+        strong.nextSnapshot = SnapshotOutcome.TooLarge.TOO_LARGE;
+        assertProblem(api.send("POST", "/v1/snapshot", asked), 413, "value-too-large", "16777216");
+    }
+}
