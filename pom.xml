@@ -29,6 +29,8 @@
         <module>simulator</module>
         <module>client</module>
         <module>http-api</module>
+        <module>server</module>
+        <module>cli</module>
         <module>benchmarks</module>
         <module>packaging</module>
     </modules>
@@ -136,6 +138,22 @@
             <dependency>
                 <groupId>io.coterie</groupId>
                 <artifactId>coterie-http-api</artifactId>
+                <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>io.coterie</groupId>
+                <artifactId>coterie-http-api</artifactId>
+                <version>${project.version}</version>
+                <type>test-jar</type>
+            </dependency>
+            <dependency>
+                <groupId>io.coterie</groupId>
+                <artifactId>coterie-server</artifactId>
+                <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>io.coterie</groupId>
+                <artifactId>coterie-cli</artifactId>
                 <version>${project.version}</version>
             </dependency>
 

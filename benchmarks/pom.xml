@@ -20,7 +20,11 @@
     <dependencies>
         <dependency>
             <groupId>io.coterie</groupId>
-            <artifactId>coterie-http-api</artifactId>
+            <artifactId>coterie-cli</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>io.coterie</groupId>
+            <artifactId>coterie-server</artifactId>
         </dependency>
         <dependency>
             <groupId>io.coterie</groupId>

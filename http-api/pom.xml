@@ -10,22 +10,14 @@
     </parent>
     <artifactId>coterie-http-api</artifactId>
     <name>Coterie HTTP API</name>
-    <description>HTTP routes, configuration, the command line and the node's main</description>
+    <description>The HTTP edge and routes, the console, security and telemetry</description>
 
     <properties>
-        <!-- Tests of whole nodes mostly wait, for leases and probes. NodeUnderTest has ports for so many. -->
-        <tests.forks>3</tests.forks>
-        <!-- These tests run much code briefly: the optimizing JIT compiler would take 40 % of their CPU time. -->
+        <!-- These tests end before the optimizing JIT compiler pays off. -->
         <tests.jvm.flags>-XX:TieredStopAtLevel=1</tests.jvm.flags>
-        <!-- Only the CI and long tiers download openapi-generator. -->
-        <generator.phase>none</generator.phase>
     </properties>
 
     <dependencies>
-        <dependency>
-            <groupId>io.coterie</groupId>
-            <artifactId>coterie-client</artifactId>
-        </dependency>
         <dependency>
             <groupId>io.coterie</groupId>
             <artifactId>coterie-replication</artifactId>
@@ -49,22 +41,6 @@
         <dependency>
             <groupId>com.fasterxml.jackson.core</groupId>
             <artifactId>jackson-databind</artifactId>
-        </dependency>
-        <dependency>
-            <groupId>com.fasterxml.jackson.dataformat</groupId>
-            <artifactId>jackson-dataformat-yaml</artifactId>
-        </dependency>
-        <dependency>
-            <groupId>com.github.albfernandez</groupId>
-            <artifactId>juniversalchardet</artifactId>
-        </dependency>
-        <dependency>
-            <groupId>org.apache.commons</groupId>
-            <artifactId>commons-compress</artifactId>
-        </dependency>
-        <dependency>
-            <groupId>info.picocli</groupId>
-            <artifactId>picocli</artifactId>
         </dependency>
         <dependency>
             <groupId>io.micrometer</groupId>
@@ -123,74 +99,19 @@
             <artifactId>slf4j-jdk-platform-logging</artifactId>
             <scope>runtime</scope>
         </dependency>
-        <dependency>
-            <groupId>io.coterie</groupId>
-            <artifactId>coterie-ring</artifactId>
-            <type>test-jar</type>
-            <scope>test</scope>
-        </dependency>
-        <dependency>
-            <groupId>io.coterie</groupId>
-            <artifactId>coterie-storage</artifactId>
-            <type>test-jar</type>
-            <scope>test</scope>
-        </dependency>
-        <dependency>
-            <groupId>io.coterie</groupId>
-            <artifactId>coterie-replication</artifactId>
-            <type>test-jar</type>
-            <scope>test</scope>
-        </dependency>
-        <dependency>
-            <groupId>io.netty</groupId>
-            <artifactId>netty-pkitesting</artifactId>
-            <scope>test</scope>
-        </dependency>
-        <dependency>
-            <groupId>org.seleniumhq.selenium</groupId>
-            <artifactId>selenium-chrome-driver</artifactId>
-            <scope>test</scope>
-        </dependency>
     </dependencies>
+
     <build>
-        <resources>
-            <resource>
-                <directory>src/main/resources</directory>
-                <excludes>
-                    <exclude>**/version.properties</exclude>
-                </excludes>
-            </resource>
-            <resource>
-                <directory>src/main/resources</directory>
-                <includes>
-                    <include>**/version.properties</include>
-                </includes>
-                <filtering>true</filtering>
-            </resource>
-        </resources>
         <plugins>
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
-                <artifactId>maven-dependency-plugin</artifactId>
+                <artifactId>maven-jar-plugin</artifactId>
                 <executions>
                     <execution>
-                        <!-- A test runs it as a program: its bundled libraries would clash with the node's. -->
-                        <id>openapi-generator</id>
-                        <phase>${generator.phase}</phase>
+                        <id>publish-test-fixtures</id>
                         <goals>
-                            <goal>copy</goal>
+                            <goal>test-jar</goal>
                         </goals>
-                        <configuration>
-                            <artifactItems>
-                                <artifactItem>
-                                    <groupId>org.openapitools</groupId>
-                                    <artifactId>openapi-generator-cli</artifactId>
-                                    <version>${openapi-generator.version}</version>
-                                </artifactItem>
-                            </artifactItems>
-                            <outputDirectory>${project.build.directory}/tools</outputDirectory>
-                            <stripVersion>true</stripVersion>
-                        </configuration>
                     </execution>
                 </executions>
             </plugin>
@@ -200,13 +121,31 @@
     <profiles>
         <profile>
             <!-- Not in the launcher's build, which would otherwise compile the simulator for every command. -->
-            <id>simulated-tests</id>
+            <id>test-fixtures</id>
             <activation>
                 <property>
                     <name>!launcher.directory</name>
                 </property>
             </activation>
             <dependencies>
+                <dependency>
+                    <groupId>io.coterie</groupId>
+                    <artifactId>coterie-ring</artifactId>
+                    <type>test-jar</type>
+                    <scope>test</scope>
+                </dependency>
+                <dependency>
+                    <groupId>io.coterie</groupId>
+                    <artifactId>coterie-storage</artifactId>
+                    <type>test-jar</type>
+                    <scope>test</scope>
+                </dependency>
+                <dependency>
+                    <groupId>io.coterie</groupId>
+                    <artifactId>coterie-replication</artifactId>
+                    <type>test-jar</type>
+                    <scope>test</scope>
+                </dependency>
                 <dependency>
                     <groupId>io.coterie</groupId>
                     <artifactId>coterie-simulator</artifactId>
@@ -221,17 +160,8 @@
             </dependencies>
         </profile>
         <profile>
-            <id>ci</id>
-            <properties>
-                <generator.phase>process-test-resources</generator.phase>
-            </properties>
-        </profile>
-        <profile>
             <id>long</id>
             <properties>
-                <generator.phase>process-test-resources</generator.phase>
-                <!-- The long tests keep the cores busy, and run long enough for the optimizing JIT compiler. -->
-                <tests.forks>2</tests.forks>
                 <tests.jvm.flags/>
             </properties>
         </profile>

@@ -20,7 +20,7 @@
     <dependencies>
         <dependency>
             <groupId>io.coterie</groupId>
-            <artifactId>coterie-http-api</artifactId>
+            <artifactId>coterie-cli</artifactId>
         </dependency>
     </dependencies>
 
@@ -192,32 +192,4 @@
             </plugin>
         </plugins>
     </build>
-
-    <profiles>
-        <profile>
-            <!-- ./coterie gathers the jars of a node. -->
-            <id>launcher</id>
-            <build>
-                <plugins>
-                    <plugin>
-                        <groupId>org.apache.maven.plugins</groupId>
-                        <artifactId>maven-dependency-plugin</artifactId>
-                        <executions>
-                            <execution>
-                                <id>gather-jars</id>
-                                <phase>process-classes</phase>
-                                <goals>
-                                    <goal>copy-dependencies</goal>
-                                </goals>
-                                <configuration>
-                                    <outputDirectory>${launcher.directory}</outputDirectory>
-                                    <includeScope>runtime</includeScope>
-                                </configuration>
-                            </execution>
-                        </executions>
-                    </plugin>
-                </plugins>
-            </build>
-        </profile>
-    </profiles>
 </project>

@@ -127,7 +127,7 @@ class ModulesTest {
     @Test
     void nothingOfTheProductKnowsTheBenchmarksOrTheSimulator() {
         noClasses()
-                .that(inModule("http-api"))
+                .that(inModule("http-api").or(inModule("server")).or(inModule("cli")))
                 .should()
                 .dependOnClassesThat(inModule("benchmarks").or(inModule("simulator")))
                 .check(all);

@@ -28,6 +28,8 @@ final class Repository {
                     "simulator",
                     "client",
                     "http-api",
+                    "server",
+                    "cli",
                     "benchmarks");
 
     private Repository() {}

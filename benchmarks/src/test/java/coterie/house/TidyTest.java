@@ -61,6 +61,8 @@ class TidyTest {
                     "client",
                     "packaging",
                     "http-api",
+                    "server",
+                    "cli",
                     "benchmarks",
                     "target");
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /**
  * The tables of {@code docs/configuration.md} are made here, of the settings that there are.
  *
- * <p>To renew them: {@code mvn -o -pl http-api -am test -Dtest=ConfigurationPageTest
+ * <p>To renew them: {@code mvn -o -pl server -am test -Dtest=ConfigurationPageTest
  * -Dcoterie.renew=true}
  */
 class ConfigurationPageTest {

@@ -23,7 +23,7 @@ class GeneratedClientsTest {
     private static final Path ROOT =
             Path.of(Objects.requireNonNull(System.getProperty("coterie.root")));
     private static final Path GENERATOR =
-            ROOT.resolve("http-api/target/tools/openapi-generator-cli.jar");
+            ROOT.resolve("cli/target/tools/openapi-generator-cli.jar");
     private static final Path TSC = ROOT.resolve(".ci/console/node_modules/.bin/tsc");
 
     private static final String PYTHON =

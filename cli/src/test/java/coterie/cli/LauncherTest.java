@@ -306,26 +306,27 @@ class LauncherTest {
                 """
                 echo '[INFO] ---< io.coterie:coterie-ring >---'
                 echo '[INFO] Compiling 31 source files with javac to target/classes'
-                mkdir -p benchmarks/target/launcher-build
+                mkdir -p cli/target/launcher-build benchmarks/target/launcher-build
+                : >cli/target/launcher-build/node.jar
                 : >benchmarks/target/launcher-build/tools.jar
                 """;
         Path builds = folder.resolve("builds");
 
         assertThat(launchWithMaven(maven, "dev").err()).contains("compiling ring (31 files)\n");
         assertThat(launchWithMaven(maven, "--help").err()).isEmpty();
-        assertThat(builds).hasContent("packaging");
+        assertThat(builds).hasContent("cli");
 
         assertThat(launchWithMaven(maven, "simulate").printed()).contains("tools.jar\n");
-        assertThat(builds).hasContent("packaging\nbenchmarks");
+        assertThat(builds).hasContent("cli\nbenchmarks");
 
         change("simulator/src/main");
         assertThat(launchWithMaven(maven, "dev").err()).isEmpty();
         launchWithMaven(maven, "bench").printed();
-        assertThat(builds).hasContent("packaging\nbenchmarks\nbenchmarks");
+        assertThat(builds).hasContent("cli\nbenchmarks\nbenchmarks");
 
         change("storage/src/main");
         launchWithMaven(maven, "get b k").printed();
-        assertThat(builds).hasContent("packaging\nbenchmarks\nbenchmarks\npackaging");
+        assertThat(builds).hasContent("cli\nbenchmarks\nbenchmarks\ncli");
     }
 
     private void change(String sources) throws IOException {
