@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * The Java client as commands use it. Safe from any thread; a call blocks until its answer is
- * there.
+ * The commands' wrapper around the Java client. Each call blocks until its response arrives.
+ * Thread-safe.
  */
 final class ApiClient {
 
@@ -115,11 +115,11 @@ final class ApiClient {
     }
 
     /**
-     * What came back.
+     * An HTTP response.
      *
-     * @param context of {@code Coterie-Context}, or null
-     * @param tag of {@code ETag}, or null
-     * @param contentType of the body, or null
+     * @param context the {@code Coterie-Context} header, or null
+     * @param tag the {@code ETag} header, or null
+     * @param contentType the type of the body, or null
      */
     @SuppressWarnings("ArrayRecordComponent") // compared by nobody
     record Answer(

@@ -9,7 +9,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Asks the cluster to change the ring, tells what that moves, and follows it if asked to. */
+/**
+ * The base class of commands that request a ring change. It prints the plan, and optionally waits
+ * for the change to finish.
+ */
 abstract class ChangeCommand implements Subcommand {
 
     @Mixin private final ClientOptions client = new ClientOptions();
@@ -30,11 +33,11 @@ abstract class ChangeCommand implements Subcommand {
     private @Nullable String timeoutMs;
 
     /**
-     * What is sent.
+     * The HTTP request for a ring change.
      *
-     * @param path without a query
-     * @param force whether to ask for it
-     * @param body members of the document, or empty for none
+     * @param path the path without a query
+     * @param force whether to force the change
+     * @param body the fields of the JSON body, or empty for no body
      */
     record Wish(String method, String path, boolean force, Map<String, Object> body) {
 

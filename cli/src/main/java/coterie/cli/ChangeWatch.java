@@ -10,8 +10,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows a change of the ring until it ends, on standard error: as a bar on a terminal, elsewhere
- * as a line whenever there is something to say.
+ * Shows the progress of a ring change on standard error until the change ends. It draws a progress
+ * bar on a terminal, and otherwise prints a line for each update.
  */
 final class ChangeWatch {
 

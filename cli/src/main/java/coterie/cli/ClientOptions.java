@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Options of the commands that speak to a cluster. */
+/** The options shared by commands that connect to a cluster. */
 final class ClientOptions {
 
     private static final String DEFAULT_URL = "http://127.0.0.1:8101";

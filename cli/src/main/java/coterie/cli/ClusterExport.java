@@ -17,12 +17,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The index of a folder to which a whole cluster is exported, and how far that is.
+ * The index of a cluster's export directory, including the progress of the export.
  *
- * @param properties of the buckets that have their own
- * @param lengths of the files of the parts that are whole
- * @param after the last key in the file of the next one, or null
- * @param bytes of that file up to there
+ * @param properties the properties of the buckets that have their own
+ * @param lengths the file lengths of the finished parts
+ * @param after the last key written to the first unfinished part, or null
+ * @param bytes the length of that part's file up to that key
  */
 record ClusterExport(
         String cluster,

@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 
-/** Standard output as bytes, since values are bytes. */
+/** Buffered standard output that accepts raw bytes, because values are binary. */
 final class Console implements AutoCloseable {
 
     private static final int BUFFER_BYTES = 64 * 1024;

@@ -3,7 +3,7 @@ package coterie.cli;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Prints a document of the API: in a form for people, or as it is. */
+/** The base class of commands that fetch an API document and print it as text or as raw JSON. */
 abstract class DocumentCommand<T> implements Subcommand {
 
     @Mixin private final ClientOptions client = new ClientOptions();

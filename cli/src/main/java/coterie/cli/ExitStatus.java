@@ -1,6 +1,6 @@
 package coterie.cli;
 
-/** The exit statuses of all commands. Help shows them from here. */
+/** The exit statuses of all commands. The help text lists them from this enum. */
 enum ExitStatus {
     DONE(0, "success"),
     FAILED(1, "failure; the reason is on standard error"),

@@ -111,10 +111,10 @@ final class ExportCommand implements Subcommand {
     }
 
     /**
-     * Where a bucket's lines go.
+     * The destination of a bucket's exported lines.
      *
-     * @param after the key behind which they begin, or null
-     * @param paged hears the keys of each page once its lines are written
+     * @param after the key after which the export starts, or null
+     * @param paged receives the keys of each page after its lines are written
      * @param deleted receives each listed key that has no value
      */
     record Output(

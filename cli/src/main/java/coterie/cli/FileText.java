@@ -20,11 +20,11 @@ import org.jspecify.annotations.Nullable;
 import org.mozilla.universalchardet.UniversalDetector;
 
 /**
- * A file's text as UTF-8, whether it was saved as that or as UTF-16, with a byte order mark or
- * without, and packed by gzip or not.
+ * Reads a text file as UTF-8, with look-ahead. The file may be UTF-8 or UTF-16, may have a byte
+ * order mark, and may be compressed with gzip.
  *
- * <p>What lies ahead stays there until it is taken, however often it is read. So a parser may say
- * how far a record goes, and what is taken is the very text that it has checked.
+ * <p>Bytes stay buffered until they are consumed, and can be read repeatedly. A parser can
+ * therefore find the end of a record, and then consume exactly the text that it has checked.
  */
 final class FileText {
 
@@ -63,7 +63,7 @@ final class FileText {
     private byte taken;
     private Place place = new Place(1, 1);
 
-    /** A place in the file, both from 1; columns are counted in characters. */
+    /** A position in the file. Lines and columns start at 1, and columns count characters. */
     record Place(long line, long column) {
         @Override
         public String toString() {

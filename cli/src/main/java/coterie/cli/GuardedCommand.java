@@ -8,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** A command that runs only as long as a lock is held. */
+/** Runs an external command only for as long as a lock is held. */
 final class GuardedCommand {
 
     /** A pause does not count the time that a machine sleeps, so that none may be long. */

@@ -9,8 +9,9 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
- * A lock that this process holds. Its time counts from when the last successful request was sent,
- * since others count from when that took effect. Safe from any thread.
+ * A distributed lock held by this process. Its TTL is measured from when the last successful
+ * request was sent, because other clients measure it from when that request took effect.
+ * Thread-safe.
  */
 final class HeldLock {
 
@@ -24,7 +25,7 @@ final class HeldLock {
 
     private static final Duration RETRY_PAUSE = Duration.ofMillis(250);
 
-    /** What a request to the lock gave, and when it was sent. */
+    /** The result of a successful lock request, and the time at which the request was sent. */
     private record Grant(long token, long ttlNanos, long sentNanos) {}
 
     private final ApiClient client;

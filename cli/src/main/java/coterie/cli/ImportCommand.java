@@ -79,7 +79,7 @@ final class ImportCommand implements Subcommand {
     /**
      * A line that could not be stored.
      *
-     * @param place among the records of the file
+     * @param place its position among the records of the file
      */
     private record Failed(long place, RuntimeException cause) {
 

@@ -13,19 +13,19 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One line of a file on its way into a bucket.
+ * One parsed record of an import file, which can store itself in a bucket.
  *
- * @param number in the file, from 1, for messages
- * @param wanted what the key is to hold
+ * @param number its line number, from 1, for messages
+ * @param wanted the siblings that the key should have
  */
 @SuppressWarnings("ArrayRecordComponent") // compared by nobody
 record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
 
     /**
-     * Where lines go.
+     * The bucket into which lines are imported.
      *
-     * @param readHeaders of each read
-     * @param writeHeaders of each write
+     * @param readHeaders the headers of each read
+     * @param writeHeaders the headers of each write
      */
     record Target(
             ApiClient client,
@@ -196,7 +196,7 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
         return true;
     }
 
-    /** A line that is being made out. */
+    /** A line that is being parsed. */
     @SuppressWarnings("ArrayRecordComponent") // compared by nobody
     private record Reading(byte[] bytes, long number) {
 

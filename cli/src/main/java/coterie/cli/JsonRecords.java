@@ -9,8 +9,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * JSON objects one after the other: one a line, several on a line, one on several lines, with blank
- * lines between them, or in arrays.
+ * Reads a sequence of JSON objects. Objects may share a line, span several lines, be separated by
+ * blank lines, or be enclosed in arrays.
  */
 final class JsonRecords implements Records {
 

@@ -11,7 +11,9 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The keys of a bucket that a command is about, page by page. */
+/**
+ * The arguments that select a bucket and a key prefix, and the paged listing of the matching keys.
+ */
 final class KeyPages {
 
     private static final int PAGE_KEYS = 1_000;

@@ -7,7 +7,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** The place of a value: its bucket and key. */
+/** The positional {@code BUCKET} and {@code KEY} arguments of a command. */
 final class KeyParameters {
 
     @Spec(Spec.Target.MIXEE)

@@ -3,7 +3,10 @@ package coterie.cli;
 import coterie.http.edge.PercentText;
 import java.nio.charset.StandardCharsets;
 
-/** Where a key lives. The spaces share nothing: the same name is another key in each. */
+/**
+ * The URL path prefixes of ordinary keys and strong keys. The two key spaces are independent: the
+ * same name is a different key in each.
+ */
 enum KeySpace {
     ORDINARY("/v1/kv/"),
     /** Of keys with one linearizable value each. */

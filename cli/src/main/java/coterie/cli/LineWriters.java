@@ -10,8 +10,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Stores lines, several at once. Those of one key have one writer, which stores them in their order
- * and lets each cover the one before.
+ * Writes imported lines concurrently. All lines of one key go to the same writer, which stores them
+ * in order so that each supersedes the previous one.
  */
 final class LineWriters implements AutoCloseable {
 
@@ -45,7 +45,9 @@ final class LineWriters implements AutoCloseable {
                     .toList();
 
     /**
-     * @param written the contexts of what it has written last, by path
+     * One writer thread.
+     *
+     * @param written the contexts of its most recent writes, by path
      */
     private record Writer(ExecutorService thread, Map<String, String> written) {}
 

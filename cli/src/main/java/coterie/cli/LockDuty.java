@@ -1,8 +1,8 @@
 package coterie.cli;
 
 /**
- * What whoever runs a command under a lock has to do, in the order in which it becomes due while no
- * renewal succeeds.
+ * The action that is due for a command running under a lock. The constants are in the order in
+ * which they become due if no renewal succeeds.
  */
 enum LockDuty {
     NOTHING,

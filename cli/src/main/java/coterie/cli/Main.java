@@ -31,7 +31,7 @@ import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** What {@code ./coterie} runs. */
+/** The entry point of {@code ./coterie}. */
 @Command(
         name = "coterie",
         description = "Runs and uses Coterie, a leaderless key-value store.",

@@ -13,7 +13,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Where a command takes a node's settings from: a file, the environment and its flags. */
+/** The options of commands that load a node's settings from a file, the environment and flags. */
 final class NodeOptions {
 
     @Spec(Spec.Target.MIXEE)

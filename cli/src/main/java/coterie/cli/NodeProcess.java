@@ -15,7 +15,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 
-/** What the commands that run nodes have in common: their settings, and how their process ends. */
+/** Process set-up shared by the commands that run nodes: flags for settings, and shutdown. */
 final class NodeProcess {
 
     private static final Duration FATAL_FLUSH_TIMEOUT = Duration.ofSeconds(1);
@@ -79,12 +79,15 @@ final class NodeProcess {
                 });
     }
 
-    /** What a process does when it is asked to end. */
+    /** The action that runs at shutdown. */
     interface Ending {
         void run() throws InterruptedException;
     }
 
-    /** Ends a process once, whoever asks for it: a signal, a command, or the program itself. */
+    /**
+     * Shuts the process down exactly once, whether a signal, a command or the program itself
+     * requests it.
+     */
     static final class End {
 
         private final AtomicInteger status = new AtomicInteger();

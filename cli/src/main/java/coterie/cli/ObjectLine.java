@@ -17,11 +17,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Object documents as lines: one is written to a line, and its values are read back to the byte.
+ * Converts object documents to single lines, and parses their values back byte for byte.
  *
- * <p>The API embeds a JSON value character for character, also the blanks and line ends around and
- * within it. A line cannot hold the latter, and who reads JSON may drop the former, so such a value
- * goes out as {@code base64} instead: what is imported again has the bytes that were exported.
+ * <p>The API embeds a JSON value verbatim, including the whitespace and line breaks in and around
+ * it. A line cannot contain line breaks, and a JSON parser may drop whitespace. Such a value is
+ * therefore written as {@code base64}, so that an import restores the exported bytes.
  */
 final class ObjectLine {
 
@@ -43,10 +43,10 @@ final class ObjectLine {
     private ObjectLine() {}
 
     /**
-     * A sibling as it is to be restored: its value, or null bytes for a tombstone.
+     * A sibling to restore. Its bytes are null for a tombstone.
      *
-     * @param writtenAt when it was written, in the form for documents, which sorts as time does;
-     *     empty where nothing is said of it
+     * @param writtenAt the write time as documents format it, which sorts chronologically; empty if
+     *     unknown
      */
     @SuppressWarnings("ArrayRecordComponent") // compared by sameAs
     record Restored(String contentType, byte @Nullable [] bytes, String writtenAt) {
@@ -58,10 +58,10 @@ final class ObjectLine {
     }
 
     /**
-     * What a document says of its key.
+     * A parsed object document.
      *
-     * @param key in the form for documents, or null where there is none
-     * @param context the opaque context, or null where there is none
+     * @param key the key as documents encode it, or null if absent
+     * @param context the opaque context, or null if absent
      */
     record Document(@Nullable String key, @Nullable String context, List<Restored> siblings) {}
 

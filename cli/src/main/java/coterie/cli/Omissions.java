@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
-/** What an export has left out: a text file in its directory, which resumed runs extend. */
+/**
+ * The list of items that an export has left out. It is a text file in the export directory, to
+ * which resumed runs append.
+ */
 final class Omissions {
 
     /** Why something is left out. */

@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** The plan of a change of the ring, and how far it is, in words for people. */
+/** Formats the plan of a ring change as human-readable text. */
 final class PlanText {
 
     private static final int KIBI = 1024;

@@ -5,7 +5,10 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** The cluster answered with a problem. The message is {@code CODE: detail}. */
+/**
+ * Thrown when the cluster returns a problem document, or a command fails for a reason of its own.
+ * The message is {@code CODE: detail}.
+ */
 final class ProblemException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

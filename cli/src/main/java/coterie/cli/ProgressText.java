@@ -6,7 +6,7 @@ import coterie.http.document.ChangeDocument.Progress;
 import java.util.ArrayList;
 import java.util.List;
 
-/** How far a change of the ring is, as one line. */
+/** Formats the progress of a ring change as one line. */
 final class ProgressText {
 
     private static final int BAR_WIDTH = 24;

@@ -3,14 +3,14 @@ package coterie.cli;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** The records of a file, one after the other, in whatever form they stand there. */
+/** Reads the records of an import file in sequence, regardless of the file's format. */
 interface Records {
 
     /**
-     * A record.
+     * One record.
      *
-     * @param line in which it begins
-     * @param json the object that it is, in UTF-8
+     * @param line the line on which it starts
+     * @param json the record as a JSON object, in UTF-8
      */
     @SuppressWarnings("ArrayRecordComponent") // compared by nobody
     record Found(long line, byte[] json) {}

@@ -13,9 +13,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the members have still to bring to each other, in tables: hints, partitions that only a
- * comparison of replicas can clear, since when no comparison was due, and the state of strong keys
- * if the cluster has any.
+ * Formats the members' pending replication work as tables. They show hints, partitions that need
+ * anti-entropy repair, when replicas were last verified, and the state of strong keys if the
+ * cluster has any.
  */
 final class ReplicationDebt {
 

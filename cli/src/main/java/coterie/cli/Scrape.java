@@ -8,7 +8,7 @@ import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A node's metrics at one moment, by name and labels as Prometheus' text has them. */
+/** One scrape of a node's metrics, keyed by name and labels as in the Prometheus text format. */
 record Scrape(Map<String, Double> samples) {
 
     private static final Pattern BUCKET =

@@ -4,7 +4,10 @@ import coterie.http.keys.ObjectDocument;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
 
-/** Strong keys as lines, in the form of {@link ObjectLine}, so that either key space takes them. */
+/**
+ * Converts strong keys to lines in the format of {@code ObjectLine}, so that they can be imported
+ * into either key space.
+ */
 final class StrongLine {
 
     private StrongLine() {}

@@ -9,7 +9,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** The choice between ordinary keys and strong ones. */
+/** The {@code --strong} option, which selects strong keys instead of ordinary keys. */
 final class StrongOptions {
 
     /** They choose a guarantee, and a strong key has one alone. */
@@ -40,7 +40,7 @@ final class StrongOptions {
         return KeySpace.STRONG;
     }
 
-    /** The token of the lock that guards a strong key. */
+    /** The option for the fencing token of the lock that guards a strong key. */
     static final class Fence {
 
         @Option(
@@ -54,7 +54,7 @@ final class StrongOptions {
         }
     }
 
-    /** What must hold for a write to a strong key to take effect. */
+    /** The options for the precondition of a write to a strong key. */
     static final class Condition {
 
         @Spec(Spec.Target.MIXEE)

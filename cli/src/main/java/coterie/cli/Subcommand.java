@@ -3,10 +3,10 @@ package coterie.cli;
 import java.util.concurrent.Callable;
 
 /**
- * A command of {@code ./coterie}: a picocli {@code @Command} class, whose call returns the exit
- * status.
+ * A subcommand of {@code ./coterie}: a picocli {@code @Command} class whose {@code call} returns
+ * the exit status.
  *
- * <p>{@code Main} finds the commands of all modules through {@link java.util.ServiceLoader}, so
- * that those of an outer module appear beside those of this one without being known here.
+ * <p>{@code Main} discovers subcommands through {@link java.util.ServiceLoader}, so other modules
+ * can add commands without this module depending on them.
  */
 public interface Subcommand extends Callable<Integer> {}

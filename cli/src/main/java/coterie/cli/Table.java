@@ -7,7 +7,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Text in columns, each as wide as its widest cell. */
+/** Formats rows as a text table. Each column is as wide as its widest cell. */
 final class Table<T> {
 
     private final List<T> rows;

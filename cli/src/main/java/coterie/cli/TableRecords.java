@@ -12,8 +12,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows of a table (CSV, RFC 4180), each an object with a text for each column that its head
- * names. What separates the columns is what the head has most of.
+ * Reads the rows of a CSV file (RFC 4180) as JSON objects, with one string field for each column in
+ * the header row. The delimiter is the candidate that occurs most often in the header row.
  */
 final class TableRecords implements Records {
 

@@ -2,7 +2,7 @@ package coterie.cli;
 
 import coterie.client.CoterieException;
 
-/** No answer came from the node. */
+/** Thrown when no response is received from the node. */
 final class UnreachableException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

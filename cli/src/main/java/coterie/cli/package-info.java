@@ -1,7 +1,7 @@
 /**
- * The command line: {@code Main} and its {@link coterie.cli.Subcommand}s.
+ * The command line: {@code Main} and its {@code Subcommand}s.
  *
- * <p>It must not know how a request is served.
+ * <p>This package must not depend on how a request is served.
  */
 @NullMarked
 package coterie.cli;

@@ -40,7 +40,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bounded load on keys of its own, each answer of which is checked. One run for each instance.
+ * Runs a bounded workload on dedicated keys, and checks every response. An instance runs only once.
  */
 public final class Canary {
 

@@ -7,18 +7,18 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The history of a key whose values say in which order they were written, so that no order has to
- * be searched for. It is linearizable if each place has one value that was really written, and
- * nothing answers with an earlier place than was known when it began. Each judgement is the breach,
- * or null. Safe from any thread.
+ * Checks the history of one key for linearizability. Each value carries its position in the write
+ * order, so no search for an order is needed. The history is linearizable if each position has one
+ * value that was really written, and no operation returns an earlier position than was known when
+ * it started. Each check returns the violation, or null. Thread-safe.
  */
 final class Chain {
 
     /**
-     * A value.
+     * A value of the key.
      *
-     * @param place in the key's history, from 1
-     * @param write which of the writes that tried for a place
+     * @param place its position in the key's history, from 1
+     * @param write distinguishes the writes that competed for a position
      */
     record Link(long place, int write) {
         static final Link NONE = new Link(0, 0);

@@ -10,13 +10,16 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** How often each promise was checked, and where it was broken. Safe from any thread. */
+/**
+ * The results of a verification run: how often each guarantee was checked, and its violations.
+ * Thread-safe.
+ */
 public final class Findings {
 
     /** Of each promise so many breaches are told. */
     private static final int MOST_TOLD = 10;
 
-    /** What the cluster promises. */
+    /** A consistency guarantee of the cluster. */
     public enum Promise {
         DURABLE("nothing acknowledged is lost"),
         FRESH("strict reads are never stale, and never go back"),

@@ -1,6 +1,7 @@
 /**
- * Checks a live cluster from outside: the {@link Canary} makes the load, a {@link Chain} judges
- * each answer, and {@link Findings} hold the result. It knows only the Java client.
+ * Checks a live cluster from the outside. {@code Canary} generates the load, {@code Chain} checks
+ * each response, and {@code Findings} holds the results. This package depends only on the Java
+ * client.
  */
 @NullMarked
 package coterie.verify;

@@ -7,11 +7,12 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What each R and W would give, and the cheapest that is fresh enough.
+ * The predicted staleness and latency of each R and W, and the cheapest setting that is fresh
+ * enough.
  *
- * @param samples how many writes it rests on
- * @param settings empty while the samples are fewer than {@code samplesNeeded}
- * @param cheapest null where there are no settings
+ * @param samples the number of sampled writes behind the prediction
+ * @param settings empty while there are fewer samples than {@code samplesNeeded}
+ * @param cheapest null if there are no settings
  * @param warning null unless the cheapest setting tolerates fewer failures than one in use
  */
 public record Advice(
@@ -32,18 +33,19 @@ public record Advice(
     private static final double PERCENT = 100;
 
     /**
-     * What is asked for.
+     * The freshness target and workload for which advice is requested.
      *
-     * @param freshPercent of the reads that begin so long after a write shall see it
-     * @param readsPercent of all requests are reads, which weighs the two latencies
+     * @param freshPercent the percentage of reads that must see a write, if they start {@code
+     *     afterMillis} after it
+     * @param readsPercent the percentage of requests that are reads; it weights the two latencies
      */
     public record Wish(int n, long afterMillis, double freshPercent, double readsPercent) {}
 
     /**
-     * One R and W.
+     * The prediction for one pair of R and W.
      *
      * @param overlaps whether R + W &gt; N
-     * @param check null where too few writes were sampled with this N and W
+     * @param check null if too few writes were sampled with this N and W
      */
     public record Setting(
             int r,
@@ -54,7 +56,10 @@ public record Advice(
             double writeP99Millis,
             @Nullable Check check) {}
 
-    /** Stale reads right at the acknowledgement: by the model, and as the replicas really were. */
+    /**
+     * The predicted and the observed percentage of stale reads immediately after the
+     * acknowledgement.
+     */
     public record Check(double predictedPercent, double sampledPercent, int samples) {}
 
     /** The same samples give the same advice. */

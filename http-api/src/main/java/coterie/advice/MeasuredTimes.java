@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * The model's times, drawn from samples. Nodes have no common clock, so one way counts as half a
- * read's round trip.
+ * The latencies of the WARS model, drawn from samples. Nodes have no common clock, so a one-way
+ * latency is taken as half the round trip of a read.
  */
 final class MeasuredTimes implements Wars.Times {
 

@@ -3,12 +3,12 @@ package coterie.advice;
 import java.util.List;
 
 /**
- * One write of a client, and a read of each replica that was sent at its acknowledgement. Times are
- * in microseconds, and in both lists the first is the coordinating replica's own.
+ * The latencies of one client write, and of a read sent to each replica when the write was
+ * acknowledged. Times are in microseconds. The first element of each list is the coordinator's.
  *
- * @param stored when each replica that stored the write was heard to have done so
- * @param read how long each replica that answered the read took
- * @param fresh how many of those had the write
+ * @param stored when the acknowledgement of each replica that stored the write arrived
+ * @param read the read latency of each replica that responded
+ * @param fresh how many of those replicas had the write
  */
 public record Sample(int n, int w, List<Long> stored, List<Long> read, int fresh) {
 

@@ -31,8 +31,9 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Passes clients' requests on to the store, and follows a few of their writes: it traces the write,
- * and at its acknowledgement reads each replica. It writes nothing itself. Safe from any thread.
+ * A {@link KeyValueStore} decorator that samples a few client writes. It traces a sampled write,
+ * and reads each replica when the write is acknowledged. It issues no writes of its own.
+ * Thread-safe.
  */
 public final class Sampler implements KeyValueStore {
 
@@ -162,7 +163,9 @@ public final class Sampler implements KeyValueStore {
         return followed.stream().flatMap(write -> write.sample().stream()).toList();
     }
 
-    /** An acknowledged write. Its trace goes on growing while replicas answer. */
+    /**
+     * A sampled write that has been acknowledged. Its trace keeps growing while replicas respond.
+     */
     private final class Followed {
 
         private final List<NodeId> replicas;

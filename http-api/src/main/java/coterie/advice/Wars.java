@@ -5,14 +5,14 @@ import java.util.function.DoubleSupplier;
 import java.util.random.RandomGenerator;
 
 /**
- * Predicts how stale reads are from how long messages take: the WARS model of Probabilistically
- * Bounded Staleness (Bailis et al., PVLDB 5(8), 2012, §4.1), by Monte Carlo.
+ * A Monte Carlo model that predicts read staleness from message latencies. It is the WARS model of
+ * Probabilistically Bounded Staleness (Bailis et al., PVLDB 5(8), 2012, §4.1).
  *
- * <p>A write reaches replica i after W<sub>i</sub> and is acknowledged to the client once the w-th
- * of W<sub>i</sub>+A<sub>i</sub> is heard. A read begun t later asks replica i after R<sub>i</sub>
- * and goes by the first r answers, those with the least R<sub>i</sub>+S<sub>i</sub>. It is fresh if
- * one of them had the write by then. So each draw of all times gives the least t from which on that
- * read would have been fresh.
+ * <p>A write reaches replica i after W<sub>i</sub>, and is acknowledged to the client at the w-th
+ * smallest W<sub>i</sub>+A<sub>i</sub>. A read that starts t later reaches replica i after
+ * R<sub>i</sub>. It uses the first r responses, those with the smallest
+ * R<sub>i</sub>+S<sub>i</sub>, and is fresh if one of those replicas had the write when the read
+ * arrived. Each trial therefore yields the smallest t at which its read is fresh.
  */
 public record Wars(Times times, RandomGenerator random) {
 
@@ -32,7 +32,7 @@ public record Wars(Times times, RandomGenerator random) {
         double response(RandomGenerator random);
     }
 
-    /** Who is asked, and from where. */
+    /** Where requests originate, and which replicas a read queries. */
     public enum Model {
         /** As in the paper: writer and reader stand beside all replicas, and all are asked. */
         REMOTE,

@@ -1,8 +1,8 @@
 /**
- * What each R and W would cost in this cluster, and how stale its reads would be.
+ * Predicts the latency and read staleness of each R and W in a running cluster.
  *
- * <p>Read {@link coterie.advice.Sampler} (what is measured), {@link coterie.advice.Wars} (the
- * model) and {@link coterie.advice.Advice}. Nothing here knows HTTP.
+ * <p>Start with {@code Sampler} (the measurements), {@code Wars} (the model) and {@code Advice}.
+ * This package does not depend on HTTP.
  */
 @NullMarked
 package coterie.advice;

@@ -14,9 +14,10 @@ import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One file of the page, as it is and packed by gzip. It is read when it is first asked for.
+ * A static file of the web console, both uncompressed and compressed with gzip. It is loaded on
+ * first use.
  *
- * @param digest changes with its content
+ * @param digest a digest of the content
  */
 @SuppressWarnings("ArrayRecordComponent") // sent, and compared by nobody
 public record ConsoleFile(String contentType, byte[] plain, byte[] packed, String digest) {

@@ -3,11 +3,11 @@ package coterie.console;
 import java.util.List;
 
 /**
- * What a node has done for clients since its start. Whoever asks twice has the rates, so the node
- * keeps no history.
+ * A node's cumulative request counters since it started. Callers compute rates from two reports, so
+ * the node keeps no history.
  *
- * @param pid shows which nodes share a process, and with it the processor time
- * @param latency how many reads and writes were answered within each time
+ * @param pid identifies nodes that share a process, and therefore their CPU time
+ * @param latency a histogram of the latencies of reads and writes
  */
 public record LoadReport(
         long uptimeMillis,

@@ -29,7 +29,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gathers a report from each member, and gives this node's to those who ask. Safe from any thread.
+ * Gathers a report from each member, and serves this node's reports to other members. Thread-safe.
  */
 public final class MemberReports {
 
@@ -51,7 +51,7 @@ public final class MemberReports {
     private final ClusterView cluster;
     private final Map<String, AsyncLoadingCache<String, Written>> own = new ConcurrentHashMap<>();
 
-    /** What can be asked about. Its name is part of the protocol between nodes. */
+    /** A kind of report. Its name is part of the protocol between nodes. */
     public record Topic<T>(String name, Class<T> type, Map<String, Object> addedFields) {
 
         /** A topic whose reports have the same fields in every version. */
@@ -71,7 +71,7 @@ public final class MemberReports {
     }
 
     /**
-     * What one member said.
+     * The response of one member.
      *
      * @param report null unless the state is {@code OK}
      */
@@ -112,8 +112,8 @@ public final class MemberReports {
     }
 
     /**
-     * A report is reused for longer the longer it took, so that no number of viewers keeps a node
-     * busy.
+     * A cached report. The longer it took to produce, the longer it is cached, so that no number of
+     * viewers can keep a node busy.
      */
     private record Written(Report report, long tookNanos) {
         Duration reusedFor() {

@@ -24,14 +24,15 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether the data are safe, and why: the verdict is that of the worst reason.
+ * An assessment of whether the cluster's data is safe, with reasons. The verdict is that of the
+ * most severe reason.
  *
- * @param reasons the worst first
+ * @param reasons the most severe first
  */
 public record Safety(
         Verdict verdict, List<Reason> reasons, List<Node> nodes, List<Partition> partitions) {
 
-    /** From good to bad. */
+    /** The safety levels, from best to worst. */
     public enum Verdict {
         /** Each replica is there and verified, and no write waits as a hint. */
         SAFE,
@@ -49,10 +50,10 @@ public record Safety(
         }
     }
 
-    /** A cause and what to do about it, and how serious it is. */
+    /** A problem, its remedy and its severity. */
     public record Reason(Verdict verdict, String text) {}
 
-    /** A member; all but its state is empty where it gave no report. */
+    /** The status of one member. If it sent no report, it has only an id and a state. */
     public record Node(
             String id,
             String state,
@@ -60,9 +61,9 @@ public record Safety(
             @Nullable AntiEntropyStatus antiEntropy) {}
 
     /**
-     * The replicas of a partition by the largest N in use.
+     * The replicas of a partition, for the largest N in use.
      *
-     * @param comparedAt when one of them had last seen all others to be equal, or null
+     * @param comparedAt when one replica last found all others equal to itself, or null
      */
     public record Partition(
             int id,

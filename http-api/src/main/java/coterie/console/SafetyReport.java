@@ -8,13 +8,15 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What a node knows about the safety of its data.
+ * One node's report on the safety of its data.
  *
- * @param full whether a shard refuses writes for want of space
- * @param stoppedPartitions those of shards whose disk has failed
- * @param unverified by member, the partitions in which it may lack what no hint will bring
- * @param comparedAtMillis by partition, since when it was seen to be equal on each other replica
- * @param awaitedMembers those that must confirm that its copied data directory is current
+ * @param full whether a shard rejects writes for lack of space
+ * @param stoppedPartitions the partitions of shards whose disk has failed
+ * @param unverified by member, the partitions in which it may lack writes that no hint will deliver
+ * @param comparedAtMillis by partition, the time as of which it was found equal on every other
+ *     replica
+ * @param awaitedMembers the members that must confirm that this node's copied data directory is
+ *     current
  */
 public record SafetyReport(
         boolean ready,

@@ -1,8 +1,8 @@
 /**
- * What the console in the browser is given: its files, and what all members say together.
+ * The server side of the web console: its static files, and the reports gathered from all members.
  *
- * <p>Read {@link coterie.console.MemberReports}, then {@link coterie.console.Safety}. The page
- * itself is in {@code src/main/resources/coterie/console}. Nothing here knows HTTP.
+ * <p>Start with {@code MemberReports}, then {@code Safety}. The page itself is in {@code
+ * src/main/resources/coterie/console}. This package does not depend on HTTP.
  */
 @NullMarked
 package coterie.console;

@@ -8,7 +8,7 @@ import coterie.ring.Key;
 import coterie.storage.version.Siblings;
 import java.util.Map;
 
-/** The API's documents, for an export that reads backups instead of a cluster. */
+/** Builds the API's JSON documents for an export that reads backups instead of a cluster. */
 public final class ExportedForms {
 
     private ExportedForms() {}

@@ -45,13 +45,13 @@ public final class HttpApi {
     private HttpApi() {}
 
     /**
-     * What the routes need of the node.
+     * The node components on which the routes depend.
      *
-     * @param store where values are read and written
+     * @param store the ordinary keys
      * @param strong the strong keys
-     * @param samples the writes that were followed for advice
-     * @param maxValueBytes the most bytes of a value
-     * @param spans where traces go, or null
+     * @param samples the writes that were sampled for advice
+     * @param maxValueBytes the maximum size of a value
+     * @param spans the trace exporter, or null
      */
     public record Parts(
             KeyValueStore store,

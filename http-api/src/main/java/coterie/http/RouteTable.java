@@ -61,8 +61,8 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * All paths, with what answers each and what its caller needs. They are tried in this order, values
- * first.
+ * Declares all routes, each with its endpoint and required permission. Routes are matched in order
+ * of declaration, with key routes first.
  */
 final class RouteTable {
 

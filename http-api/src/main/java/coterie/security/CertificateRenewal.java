@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes up certificates whose files have changed. While the files do not fit together, the old ones
- * stay.
+ * Reloads certificates when their files change. The old certificates stay in use while the files
+ * are inconsistent with each other.
  */
 public final class CertificateRenewal {
 

@@ -22,10 +22,10 @@ import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's certificate and whom it trusts, as its files held them at one moment.
+ * A node's certificates and trusted CAs, as loaded from their files at one point in time.
  *
- * @param expiry of the first to expire, if the client port has its own certificate
- * @param clients trusts those who sign clients' certificates, or null where clients have none
+ * @param expiry the earlier expiry, if the client port has its own certificate
+ * @param clients trusts the CAs of client certificates; null if client certificates are not used
  */
 public record Certificates(
         Instant expiry,
@@ -40,9 +40,9 @@ public record Certificates(
     private static final String ANY_USAGE = "2.5.29.37.0";
 
     /**
-     * Where they are read from.
+     * The files from which certificates are loaded.
      *
-     * @param httpCert for the client port; may be the same as {@code cert}
+     * @param httpCert the certificate of the client port; may be the same as {@code cert}
      */
     public record Source(
             Path cert,

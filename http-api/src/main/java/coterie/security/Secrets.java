@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.List;
 
-/** The lines of a file that are never printed. */
+/** Secrets read from a file, one per line. They are never printed. */
 public record Secrets(List<String> lines) {
 
     public static final Secrets NONE = new Secrets(List.of());

@@ -13,9 +13,9 @@ import java.util.Base64;
 import org.springframework.security.crypto.bcrypt.BCrypt;
 
 /**
- * Makes and checks bearer tokens: a credential's name, a dot, and 192 random bits. Only a bcrypt
- * hash of those is kept. A token that has passed is remembered by its SHA-256, so bcrypt runs once
- * for each. Safe from any thread.
+ * Creates and verifies bearer tokens. A token consists of a credential's name, a period and 192
+ * random bits, of which only a bcrypt hash is stored. A verified token is cached by its SHA-256
+ * digest, so bcrypt runs once per token. Thread-safe.
  */
 public final class Tokens {
 
@@ -26,7 +26,7 @@ public final class Tokens {
     private static final int SECRET_LENGTH = SECRET_BYTES / 3 * 4;
     private static final SecureRandom RANDOM = new SecureRandom();
 
-    /** Whether a token is its credential's. */
+    /** Whether a token matches its credential. */
     public enum Verdict {
         RIGHT,
         WRONG,

@@ -1,6 +1,6 @@
 /**
- * Who is who: {@link Certificates} and their {@link CertificateRenewal}, and {@link Tokens}. It
- * knows no routes and no settings.
+ * TLS certificates and access tokens: {@code Certificates}, {@code CertificateRenewal} and {@code
+ * Tokens}. This package does not depend on routes or settings.
  */
 @NullMarked
 package coterie.security;

@@ -32,9 +32,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 
 /**
- * Sets Logback up in code, which spares each command an XML parser. Logs go to standard error,
- * since standard output belongs to the commands. With {@code -Dlogback.configurationFile} that file
- * alone counts.
+ * Configures Logback in code, so that commands need not load an XML parser. Logs go to standard
+ * error, because standard output is for the commands' results. If {@code
+ * -Dlogback.configurationFile} is set, only that file applies.
  */
 public final class Logging extends ContextAwareBase implements Configurator {
 

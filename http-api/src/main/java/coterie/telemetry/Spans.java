@@ -19,9 +19,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests' traces to an OpenTelemetry collector. The node that the client asked sends all
- * spans, those of its peers, too, so a trace has one clock. Where the collector is slow, spans are
- * dropped. Safe from any thread.
+ * Exports request traces to an OpenTelemetry collector. The node that received the request exports
+ * all spans, including those of its peers, so a trace uses a single clock. Spans are dropped if the
+ * collector is slow. Thread-safe.
  */
 public final class Spans implements AutoCloseable {
 
@@ -70,7 +70,7 @@ public final class Spans implements AutoCloseable {
         return span.isRecording() ? new Open(span, now) : null;
     }
 
-    /** The span of a request that is under way. */
+    /** The span of a request in progress. */
     public final class Open {
 
         private final Span span;

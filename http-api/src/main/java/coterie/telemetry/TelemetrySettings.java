@@ -4,10 +4,10 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node tells of its work, and where.
+ * The logging and tracing settings.
  *
- * @param auditFile null where the audit log goes to standard error alone
- * @param traces where traces go, or null to leave that to the OTEL_* variables
+ * @param auditFile null if the audit log goes only to standard error
+ * @param traces the endpoint for traces, or null to use the OTEL_* variables
  * @param isPercentGiven whether {@code tracedPercent} overrides OTEL_TRACES_SAMPLER
  */
 public record TelemetrySettings(

@@ -1,6 +1,6 @@
 /**
- * Where logs and traces go: {@link Logging} and {@link Spans}. Only this package knows Logback and
- * OpenTelemetry.
+ * Logs, metrics and traces: {@code Logging}, {@code Meters} and {@code Spans}. Only this package
+ * depends on Logback and OpenTelemetry.
  */
 @NullMarked
 package coterie.telemetry;

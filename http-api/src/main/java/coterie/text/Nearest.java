@@ -2,7 +2,7 @@ package coterie.text;
 
 import java.util.List;
 
-/** The known name that somebody probably meant. */
+/** Finds the known name that is closest to a misspelt one. */
 public final class Nearest {
 
     private Nearest() {}

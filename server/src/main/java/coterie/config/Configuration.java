@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * All that one node is told, checked as a whole. It changes nothing, so it serves {@code config
- * check}, too.
+ * The complete, validated configuration of one node. Loading it has no side effects, so {@code
+ * config check} uses it too.
  */
 public record Configuration(Identity identity, Settings settings, List<String> warnings) {
 

@@ -8,7 +8,10 @@ import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 
-/** Why a file or folder could not be used, in words; the JDK's exceptions often say only which. */
+/**
+ * Describes why a file or directory could not be used. The JDK's exception messages often give only
+ * the path.
+ */
 public final class FileProblem {
 
     private FileProblem() {}

@@ -11,17 +11,16 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who one node is, and whom it founds its cluster with or whom it asks to join one. What its data
- * folder says of that counts for more.
+ * A node's id, addresses and data directory, and the cluster that it bootstraps or joins. The state
+ * in the data directory takes precedence over these settings.
  *
- * @param data the folder with its data
- * @param http where it serves clients; port 0 lets the system choose
- * @param peer where it hears peers
- * @param advertiseHttp told to others in the place of {@code http}, or null for the address bound
- * @param advertisePeer told to others in the place of {@code peer}, or null for the address bound
- * @param cluster the peer addresses of all founding members, itself among them; empty where none
- *     are given
- * @param join how it becomes a member of a running cluster, or null where it is not to
+ * @param data the data directory
+ * @param http the address on which it listens for clients; port 0 lets the system choose
+ * @param peer the address on which it listens for peers
+ * @param advertiseHttp advertised instead of {@code http}, or null for the bound address
+ * @param advertisePeer advertised instead of {@code peer}, or null for the bound address
+ * @param cluster the peer addresses of all initial members, including this node; empty if not given
+ * @param join how it joins a running cluster, or null if it does not
  */
 public record Identity(
         NodeId id,
@@ -35,11 +34,11 @@ public record Identity(
         String zone) {
 
     /**
-     * How a node becomes a member of a running cluster.
+     * The settings for joining a running cluster.
      *
-     * @param contact where any member hears peers
-     * @param standby whether it is to hold no partitions
-     * @param replaces the member whose partitions it takes, or null
+     * @param contact the peer address of any member
+     * @param standby whether the node joins without partitions
+     * @param replaces the member whose partitions it takes over, or null
      */
     public record Join(HostPort contact, boolean standby, @Nullable NodeId replaces) {}
 

@@ -1,8 +1,8 @@
 package coterie.config;
 
 /**
- * A setting is unknown, missing or has a value that is not allowed. The message names it and says
- * what is.
+ * Thrown when a setting is unknown, missing or invalid. The message names the setting and its
+ * allowed values.
  */
 public final class InvalidSettingException extends RuntimeException {
 

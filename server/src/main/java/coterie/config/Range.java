@@ -7,14 +7,14 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The values that a setting allows, and its default. {@link SettingValues} enforces the range, and
+ * The allowed values of a setting, and its default. {@code SettingValues} enforces the range, and
  * the manual shows it.
  *
- * @param least of a number, a size in bytes or a time in milliseconds
- * @param most likewise, or {@link Long#MAX_VALUE} where there is no bound
- * @param rule what a quantity must satisfy besides its bounds
+ * @param least the minimum: a number, a size in bytes or a duration in milliseconds
+ * @param most the maximum, or {@code Long#MAX_VALUE} if there is none
+ * @param rule a condition that a quantity must satisfy besides its bounds
  * @param choices the allowed words, if the value is one of a list
- * @param text the same in words, what is to be typed in backquotes
+ * @param text a description of the range, with literal values in backquotes
  */
 record Range(
         long least,

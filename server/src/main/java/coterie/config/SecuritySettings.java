@@ -14,10 +14,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What clients and peers have to prove.
+ * The TLS and authentication settings for clients and peers.
  *
  * @param tls null without TLS
- * @param isInsecure whether the operator wants the node beyond loopback though nothing guards it
+ * @param isInsecure whether the node may listen beyond loopback without protection
  */
 public record SecuritySettings(
         Certificates.@Nullable Source tls,

@@ -8,7 +8,7 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Every setting there is: its name in files and flags, its default, its range, and what it means.
+ * All settings, each with its name in files and flags, its default, its range and its description.
  */
 public enum Setting {
     ID("id", Topic.NODE, Range.NODE_ID, "the id of this node: 1 to 32 of a-z, 0-9 and -"),
@@ -274,7 +274,7 @@ public enum Setting {
             Range.OFF,
             "whether to keep an upgrade from becoming final, so that it can be rolled back");
 
-    /** What settings are about. Help lists them by it. */
+    /** The category under which the help text lists a setting. */
     public enum Topic {
         NODE("Node identity and addresses"),
         MEMBERSHIP("Bootstrapping or joining a cluster"),

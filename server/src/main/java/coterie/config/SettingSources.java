@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Brings the sources of settings together: a file, beaten by the environment, beaten by flags. */
+/** Merges the sources of settings. Flags override the environment, which overrides the file. */
 public final class SettingSources {
 
     private static final String ENVIRONMENT_PREFIX = "COTERIE_";
@@ -34,10 +34,10 @@ public final class SettingSources {
     private final Set<String> fileWarnings = new LinkedHashSet<>();
 
     /**
-     * A value as somebody gave it.
+     * The unparsed value of a setting.
      *
      * @param text the value
-     * @param origin where it comes from, for messages
+     * @param origin its source, for messages
      */
     record Given(String text, String origin) {}
 

@@ -12,8 +12,8 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads values by their types. A wrong one is noted and another stands in, so that the rest is
- * checked, too.
+ * Parses settings into typed values. An invalid value is recorded as an error and replaced with a
+ * valid one, so that the remaining settings are still checked.
  */
 record SettingValues(SettingSources sources) {
 

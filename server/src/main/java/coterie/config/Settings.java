@@ -14,15 +14,19 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 
 /**
- * All that can be set besides who a node is. Immutable; every value is within its bounds.
+ * All settings of a node other than its {@code Identity}. Immutable; every value is within its
+ * range.
  *
- * @param partitions of the ring, at the cluster's birth
- * @param probeInterval between two probes of a member
- * @param tombstonesMinAge before a tombstone may be collected, above {@link Hints#maxAge}
- * @param ringLease how long a silent member may serve strict requests
- * @param voters of the consensus: 3, 5 or 7
- * @param strongCopies of each strong key, unless the cluster has agreed on a number
- * @param backgroundBytesPerSecond of repair and transfers, or empty for as much as does not disturb
+ * @param partitions the number of partitions, used when the cluster is bootstrapped
+ * @param probeInterval the time between two probes of a member
+ * @param tombstonesMinAge the age at which a tombstone may be purged; greater than {@link
+ *     Hints#maxAge}
+ * @param ringLease how long an isolated member may serve strict requests
+ * @param voters the number of voters in the metadata log: 3, 5 or 7
+ * @param strongCopies the number of replicas of a strong key, unless the cluster metadata already
+ *     has one
+ * @param backgroundBytesPerSecond the rate limit of repair and transfers, or empty to adapt it to
+ *     the load
  */
 public record Settings(
         int partitions,
@@ -43,7 +47,7 @@ public record Settings(
 
     private static final long SIBLINGS_SIZE_FACTOR = 10;
 
-    /** When an acknowledged write is safe. */
+    /** When an acknowledged write becomes durable. */
     public enum Durability {
         /** Before it is acknowledged. */
         SYNC,
@@ -52,11 +56,11 @@ public record Settings(
     }
 
     /**
-     * The store's settings.
+     * The storage settings.
      *
-     * @param syncInterval between two syncs in {@link Durability#ASYNC}
-     * @param shards at the data folder's birth, or empty for the default
-     * @param reserveBytes kept for deletes, per shard
+     * @param syncInterval the time between two syncs with {@link Durability#ASYNC}
+     * @param shards the number of shards of a new data directory, or empty for the default
+     * @param reserveBytes the space reserved for deletes, per shard
      */
     public record Storage(
             Durability durability, Duration syncInterval, OptionalInt shards, long reserveBytes) {
@@ -73,17 +77,19 @@ public record Settings(
     }
 
     /**
-     * What a client may store.
+     * The limits on what a client may store.
      *
-     * @param valueBytes the most bytes of a value
-     * @param siblings the most siblings of a key
+     * @param valueBytes the maximum size of a value
+     * @param siblings the maximum number of siblings of a key
      */
     public record Limits(int valueBytes, int siblings) {}
 
-    /** Of hinted handoff: {@code maxBytes} is per target. */
+    /** The settings of hinted handoff. {@code maxBytes} applies to each target. */
     public record Hints(boolean enabled, Duration maxAge, long maxBytes) {}
 
-    /** Of the comparison of replicas: {@code interval} is from round to round. */
+    /**
+     * The settings of anti-entropy repair. {@code interval} is the time from one round to the next.
+     */
     public record AntiEntropy(boolean enabled, Duration interval) {}
 
     /** What the roles of a node with so many shards go by. */

@@ -1,10 +1,9 @@
 /**
- * What a node can be told: defaults, beaten by a YAML file, beaten by the environment, beaten by
- * flags.
+ * Loads and validates a node's settings. In order of rising precedence, they come from defaults, a
+ * YAML file, the environment and flags.
  *
- * <p>Read {@link coterie.config.Setting} (every name, with its default), {@link
- * coterie.config.SettingSources} and {@link coterie.config.Settings}. Nothing here knows what a
- * setting makes anybody do.
+ * <p>Start with {@code Setting} (every name and default), {@code SettingSources} and {@code
+ * Settings}. This package does not act on the settings.
  */
 @NullMarked
 package coterie.config;

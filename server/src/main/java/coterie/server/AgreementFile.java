@@ -19,9 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node's part in the agreement as it lies in its data folder: the version of the layout, the
- * founders and where they were to find each other when the cluster began (none where this node
- * joined it), then the state itself.
+ * The file in which a node persists its state of the metadata log. It contains a format version,
+ * the initial members with their addresses at bootstrap (none if this node joined later), and the
+ * log state.
  */
 final class AgreementFile implements StateStore {
 
@@ -32,9 +32,9 @@ final class AgreementFile implements StateStore {
     private final Content content;
 
     /**
-     * What the file holds.
+     * The content of the file.
      *
-     * @param founders the list that the cluster was founded with
+     * @param founders the initial members with which the cluster was bootstrapped
      */
     record Content(SortedMap<NodeId, HostPort> founders, LogState state) {
         Content {

@@ -42,9 +42,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has a node take part in the cluster's agreement: keeps it in the data folder, has the transport
- * follow it, and sees to it that this node's own addresses are agreed on, and an id of the
- * cluster's own.
+ * Connects a node to the metadata log. It persists the log in the data directory, and updates the
+ * transport when the metadata changes. It also ensures that the metadata contains this node's
+ * addresses and a unique cluster id.
  */
 final class AgreementParts implements AgreementListener {
 

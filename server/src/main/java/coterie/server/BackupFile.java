@@ -33,7 +33,7 @@ import java.util.zip.ZipInputStream;
 import java.util.zip.ZipOutputStream;
 
 /**
- * A node's backup: a ZIP file with a manifest, what the cluster had agreed on, and the rows of each
+ * The backup of one node: a ZIP file with a manifest, the cluster metadata and the rows of each
  * shard.
  */
 public record BackupFile(Path path, Manifest manifest, Snapshot agreement, AgreedState agreed) {
@@ -50,13 +50,13 @@ public record BackupFile(Path path, Manifest manifest, Snapshot agreement, Agree
                     .build();
 
     /**
-     * What a backup says of itself.
+     * The description of a backup.
      *
-     * @param founded the id of the cluster's founding
-     * @param release that made the node's folder
-     * @param ring see {@link BackupSource.Horizon}
-     * @param verifiedAtMillis the node held all that other replicas had stored by then; 0 where
-     *     that is not known
+     * @param founded the cluster's bootstrap id
+     * @param release the release that created the node's data directory
+     * @param ring see {@code BackupSource.Horizon}
+     * @param verifiedAtMillis the node had every write that other replicas had stored by this time;
+     *     0 if unknown
      */
     public record Manifest(
             int format,
@@ -68,7 +68,7 @@ public record BackupFile(Path path, Manifest manifest, Snapshot agreement, Agree
             long takenAtMillis,
             long verifiedAtMillis) {}
 
-    /** Takes a shard's rows. */
+    /** Consumes the rows of a shard. */
     interface Rows {
         void read(InputStream in) throws IOException;
     }

@@ -35,15 +35,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * With what a node begins: what its folder says, or else with whom it founds a cluster, or what the
- * members of one told it that let it join.
+ * Decides at start-up whether a node resumes from its data directory, bootstraps a cluster or joins
+ * one, and holds the resulting initial state.
  *
- * @param cluster the one that it belongs to
- * @param agreement what it knows of the cluster's agreement; the folder has it already
- * @param partitioner of the cluster
- * @param isFirst whether the folder was nobody's until now
- * @param founds whether the node founds a cluster with this start, or has yet to meet those with
- *     whom it began to found one
+ * @param cluster the cluster to which the node belongs
+ * @param agreement its state of the metadata log, already saved in the data directory
+ * @param partitioner the cluster's partitioner
+ * @param isFirst whether the data directory belonged to no node before this start
+ * @param founds whether the node bootstraps a cluster now, or began to earlier and has not yet met
+ *     the other initial members
  */
 record Beginning(
         ClusterId cluster,

@@ -7,8 +7,8 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 
 /**
- * The port for clients where the operator leaves it to the system. It is chosen before the node
- * listens on it, since the node tells others where clients find it from its first word on.
+ * Picks a free client port if the configured port is 0. The port is picked before the node listens
+ * on it, because the node advertises its client address from its first message.
  */
 final class ChosenPort {
 

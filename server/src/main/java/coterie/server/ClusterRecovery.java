@@ -26,13 +26,13 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * Has a cluster that lost most of its voters for good go on with the nodes that survive, in a new
- * generation of its log ({@link PaxosLog#recover}). It works on the folders of nodes that do not
- * run, and holds their locks until it is closed. What survivors on other machines know comes in
- * files.
+ * Recovers a cluster that has permanently lost most of its voters, by starting a new generation of
+ * the metadata log with the surviving nodes ({@link PaxosLog#recover}). It works on the data
+ * directories of stopped nodes, and holds their locks until it is closed. The state of survivors on
+ * other machines is read from exported files.
  *
- * <p>It is enough to write the folders on one machine: the other survivors, and the dead that come
- * back, follow when they hear of the new generation.
+ * <p>Updating the directories on one machine is sufficient. The other survivors, and lost nodes
+ * that return, adopt the new generation when they learn of it.
  */
 public final class ClusterRecovery implements AutoCloseable {
 
@@ -42,7 +42,7 @@ public final class ClusterRecovery implements AutoCloseable {
     private final List<ClaimedFolder> claims = new ArrayList<>();
     private final SortedMap<NodeId, Known> known = new TreeMap<>();
 
-    /** What is known of one node. */
+    /** The state that was read for one node. */
     private record Known(Survivor survivor, AgreementFile.Content content) {}
 
     private ClusterRecovery(RandomGenerator random) {

@@ -10,8 +10,9 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * When this node last forgot a deletion, so that no backup from before the deletion comes back. A
- * folder that does not say may have done so just now. Safe from any thread.
+ * Persists the time of this node's last tombstone purge, so that a backup from before a purged
+ * delete is not restored. If the data directory has no such record, a purge is assumed to have just
+ * happened. Thread-safe.
  */
 final class CollectionMark {
 

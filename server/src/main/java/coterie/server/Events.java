@@ -19,8 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts what the shards do, and shows it with all else that is worth watching. Safe from any
- * thread.
+ * Counts shard events, and exposes them and the node's other statistics as metrics. Thread-safe.
  */
 final class Events implements EventListener {
 

@@ -1,13 +1,13 @@
 package coterie.server;
 
 /**
- * A node is a member of its cluster no more, and is to be stopped.
+ * A notice that this node is no longer a member of its cluster and must stop.
  *
- * @param words for its operator
+ * @param words the message for the operator
  */
 public record Farewell(Kind kind, String words) {
 
-    /** How it ceased to be one. */
+    /** The reason why the node is no longer a member. */
     public enum Kind {
         /** It has left, or was replaced while alive, and its data are handed over. */
         IN_ORDER,

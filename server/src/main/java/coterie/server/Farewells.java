@@ -18,10 +18,11 @@ import java.time.Duration;
 import java.util.function.Consumer;
 
 /**
- * Notices that this node is a member no more, and says so once. It hears of it by the log, or, if
- * it was away meanwhile, by its peers, who do not let it in.
+ * Detects that this node is no longer a member, and notifies a listener once. It learns of the
+ * removal from the metadata log or, if the node was offline at the time, from peers that reject its
+ * connections.
  *
- * <p>Works on the first loop.
+ * <p>Runs on the first event loop.
  */
 final class Farewells implements PeerListener {
 

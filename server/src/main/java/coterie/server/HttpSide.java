@@ -23,7 +23,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The port on which a node serves clients: a server on each event loop, which share it. */
+/**
+ * Listens on a node's client port, with one HTTP server per event loop. The servers share the port.
+ */
 final class HttpSide {
 
     /** How long requests that have begun may take to be answered once the node stops. */

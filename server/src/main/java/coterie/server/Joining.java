@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks a member to have this node become one, too. While the cluster cannot grant it yet, it asks
- * again; whatever else is in the way ends the start.
+ * Sends this node's join request to a member of a running cluster. It retries while the cluster
+ * cannot accept the request yet. Any other failure aborts start-up.
  */
 final class Joining {
 

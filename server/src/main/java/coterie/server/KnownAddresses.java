@@ -10,7 +10,10 @@ import coterie.replication.vertx.PeerTransport;
 import coterie.ring.NodeId;
 import org.jspecify.annotations.Nullable;
 
-/** The addresses that are agreed on; a founder's for clients it says itself until then. */
+/**
+ * Looks up member addresses in the cluster metadata. Until the metadata has an initial member's
+ * client address, it uses the address that the member itself advertises.
+ */
 final class KnownAddresses implements MemberAddresses {
 
     private final Identity identity;

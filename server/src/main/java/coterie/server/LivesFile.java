@@ -9,7 +9,7 @@ import java.io.IOException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a data folder says of its node's lives and of other members'. */
+/** The file in which a node records its own lives (process runs) and those of other members. */
 final class LivesFile {
 
     private static final Logger LOG = LoggerFactory.getLogger(LivesFile.class);

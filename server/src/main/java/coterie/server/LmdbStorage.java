@@ -17,7 +17,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.SortedSet;
 
-/** A data folder of LMDB environments. */
+/** A node's {@code Storage}, backed by a data directory of LMDB environments. */
 final class LmdbStorage implements Storage {
 
     private final DataFolder folder;

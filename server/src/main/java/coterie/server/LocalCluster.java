@@ -24,9 +24,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A whole cluster in one process on loopback. Its nodes speak over real sockets, each with its own
- * loops and data folder, as if each had a process of its own. Not for use by several threads at
- * once.
+ * Runs a whole cluster in one process, on the loopback interface. The nodes communicate over real
+ * sockets, and each has its own event loops and data directory, as it would in a separate process.
+ * Not thread-safe.
  */
 public final class LocalCluster {
 

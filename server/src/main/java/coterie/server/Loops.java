@@ -6,7 +6,7 @@ import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
 import io.vertx.core.internal.VertxInternal;
 
-/** The event loops of one node. */
+/** Creates the Vert.x instance that provides a node's event loops. */
 final class Loops {
 
     static {

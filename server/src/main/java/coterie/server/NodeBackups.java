@@ -22,7 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** Takes a running node's backups, for a caller that asks for one at a time. */
+/** Takes backups of a running node. The caller must request only one at a time. */
 record NodeBackups(
         ClusterId founded,
         ClusterView cluster,

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A node's certificates and secrets, as its two ports use them. */
+/** Provides a node's certificates and secrets to its client port and its peer port. */
 final class NodeSecurity {
 
     private static final Logger LOG = LoggerFactory.getLogger(NodeSecurity.class);

@@ -13,14 +13,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where peers find this node, if nobody says so by {@code --advertise-peer}: where {@code
- * --cluster} says, or where it listens, whichever has changed since the last start. Neither alone
- * would do. The list may be the one of the cluster's founding, given again out of habit; and a node
- * may listen where nobody else can find it.
+ * Determines the peer address that this node advertises if {@code --advertise-peer} is not set. It
+ * is the node's address in {@code --cluster} or its listen address, whichever has changed since the
+ * last start. Neither is sufficient alone: {@code --cluster} may still be the list from bootstrap,
+ * and the listen address may be unreachable for other nodes.
  *
- * @param listens where the node listens
- * @param listed what the list of founders says of it, or null where there is none
- * @param found where peers find it
+ * @param listens the listen address
+ * @param listed the node's address in the list of initial members, or null if there is none
+ * @param found the advertised address
  */
 record OwnAddress(HostPort listens, @Nullable HostPort listed, HostPort found) {
 

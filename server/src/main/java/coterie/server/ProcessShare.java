@@ -3,15 +3,16 @@ package coterie.server;
 import java.util.function.Consumer;
 
 /**
- * What the process gives a node.
+ * The resources and callbacks that the hosting process provides to a node.
  *
- * @param cores how many event loops it may have at most, and how many shards a new folder has where
- *     the settings do not say
- * @param overlayBytes the most that gathers in a shard before LMDB takes it over
- * @param version of this build
- * @param broken told of a broken invariant, after which the node is not to be trusted
- * @param farewell told when the node is a member no more, after which it is to be stopped
- * @param wires between the node's shards and its transport
+ * @param cores the maximum number of event loops, and the default number of shards of a new data
+ *     directory
+ * @param overlayBytes the maximum number of bytes that a shard buffers before they are written to
+ *     LMDB
+ * @param version the version of this build
+ * @param broken called when an invariant is violated, after which the node cannot be trusted
+ * @param farewell called when the node is no longer a member, after which it must be stopped
+ * @param wires intercepts messages between the node's shards and its transport
  */
 public record ProcessShare(
         int cores,

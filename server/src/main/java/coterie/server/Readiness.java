@@ -10,11 +10,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * When a node that starts may take requests: once each member that can be reached has let it in, it
- * knows all that it was ever told, and it can answer strict requests.
+ * Decides when a starting node may accept requests. It waits until every reachable member has
+ * admitted the node, the node is verified to lack no earlier writes, and it can serve strict
+ * requests.
  *
- * <p>None of these is waited for without end, since a node that is left alone serves what it can.
- * But whoever is refused as a member, or as the second process of one, never serves.
+ * <p>Each wait has a timeout, because an isolated node serves what it can. However, a node never
+ * serves if it is rejected as a non-member or as the second process of a member.
  */
 final class Readiness {
 

@@ -13,13 +13,13 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * What a recovery from these survivors would do.
+ * The plan for recovering the metadata log from a set of surviving nodes.
  *
- * @param cluster whose
- * @param longest whose log is taken
- * @param voters who votes from then on: nodes whose folders are here
- * @param absent members of which nothing was given; what only they know is lost
- * @param epoch from which the ring goes on
+ * @param cluster the cluster to recover
+ * @param longest the survivor whose log is used
+ * @param voters the new voters: nodes whose data directories are on this machine
+ * @param absent the members whose state was not provided; metadata that only they have is lost
+ * @param epoch the epoch at which the ring continues
  */
 public record RecoveryPlan(
         ClusterId cluster,

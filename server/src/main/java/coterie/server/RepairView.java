@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
-/** Brings together what the shards of a node tell of hints and comparisons. */
+/** Aggregates the hint and anti-entropy status of a node's shards. */
 final class RepairView implements RepairStatus {
 
     private final Node node;

@@ -31,8 +31,8 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * Makes a data folder of a backup. Each failure is an {@link IOException} that tells an operator
- * what to do.
+ * Creates a data directory from a backup. Every failure is an {@link IOException} whose message
+ * tells the operator what to do.
  */
 public final class Restore {
 

@@ -11,7 +11,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A small state of a node in a file of its own, written beside the event loops. */
+/** Persists a small piece of node state in its own file, without blocking the event loops. */
 final class SavedState implements StateStore {
 
     private static final Logger LOG = LoggerFactory.getLogger(SavedState.class);
@@ -38,7 +38,7 @@ final class SavedState implements StateStore {
         saveAfter(() -> {}, state, durable);
     }
 
-    /** A write to another file that may be repeated. */
+    /** A write to another file that is safe to retry. */
     interface Write {
         void run() throws IOException;
     }

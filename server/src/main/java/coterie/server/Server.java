@@ -38,11 +38,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One running node.
+ * Assembles, starts and stops one node.
  *
- * <p>Its shards are spread over the event loops; what concerns a shard, its storage's answers among
- * them, happens on the shard's loop. HTTP connections are spread over the same loops, so that a
- * request often finds its shard where it is.
+ * <p>Shards are distributed over the event loops. All work of a shard, including its storage
+ * callbacks, runs on the shard's loop. HTTP connections are distributed over the same loops, so a
+ * request often arrives on the loop of its shard.
  */
 public final class Server {
 

@@ -18,7 +18,9 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** The open engines of a node's shards, each used on its own loop alone. */
+/**
+ * The open storage engines of a node's shards. Each engine is confined to its shard's event loop.
+ */
 final class ShardStores implements NodeStatus {
 
     private final List<ShardLoop> loops;

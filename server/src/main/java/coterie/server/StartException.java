@@ -1,6 +1,6 @@
 package coterie.server;
 
-/** A node could not be started. The message says why, in words for its operator. */
+/** Thrown when a node cannot start. The message explains the cause to the operator. */
 public final class StartException extends Exception {
 
     private static final long serialVersionUID = 1L;

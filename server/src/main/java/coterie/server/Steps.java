@@ -6,7 +6,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Waits for the steps in which a node starts and stops, each for a bounded time. */
+/** Waits, with a timeout, for the asynchronous steps of a node's start-up and shutdown. */
 final class Steps {
 
     static final Duration PATIENCE = Duration.ofSeconds(20);

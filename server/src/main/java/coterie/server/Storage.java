@@ -7,7 +7,7 @@ import coterie.storage.lmdb.FolderImage;
 import java.io.IOException;
 import java.util.SortedSet;
 
-/** A node's data folder, held open. */
+/** A node's open data directory. */
 interface Storage {
 
     /** How many shards it has, fixed when it was made. */

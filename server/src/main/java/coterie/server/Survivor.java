@@ -7,13 +7,14 @@ import coterie.ring.NodeId;
 import java.nio.file.Path;
 
 /**
- * A node that does not run, and what it knows of its cluster's agreement.
+ * A stopped node and its state of the metadata log, as input to a recovery.
  *
- * @param cluster the id of its cluster's founding
- * @param node which one it is
- * @param path its data folder, or the file to which another machine exported what it knows
- * @param isHere whether it is the folder, so that a new generation can be written there
- * @param knows what it knows
+ * @param cluster the bootstrap id of its cluster
+ * @param node its id
+ * @param path its data directory, or the file to which its state was exported on another machine
+ * @param isHere whether {@code path} is the data directory, so that a new generation can be written
+ *     to it
+ * @param knows its state of the metadata log
  */
 public record Survivor(
         ClusterId cluster, NodeId node, Path path, boolean isHere, Recollection knows) {

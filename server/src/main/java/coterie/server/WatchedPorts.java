@@ -18,8 +18,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sockets of Vert.x, with word of each connection as soon as it is accepted. Vert.x itself
- * tells of one only after its TLS handshake, which a hostile client never ends.
+ * A Vert.x transport that reports each connection as soon as it is accepted. Vert.x itself reports
+ * a connection only after the TLS handshake, which a hostile client never completes.
  */
 final class WatchedPorts extends NioTransport implements Transport {
 
@@ -67,7 +67,7 @@ final class WatchedPorts extends NioTransport implements Transport {
                 });
     }
 
-    /** Waits until Vert.x has set the connection up. */
+    /** Notifies the watcher once Vert.x has set up the connection. */
     private static final class Herald extends ChannelInboundHandlerAdapter {
 
         private final Consumer<Channel> watcher;

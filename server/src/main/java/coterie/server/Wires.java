@@ -6,10 +6,10 @@ import coterie.ring.NodeId;
 import coterie.storage.Mailbox;
 
 /**
- * What stands between a node's shards and its transport: nothing, but where an experiment gives the
- * links between nodes delays of its own, or listens to what goes over them.
+ * A hook that intercepts messages between a node's shards and its transport. By default it does
+ * nothing. Experiments use it to delay or observe the traffic between nodes.
  *
- * <p>What the members agree on does not pass here, nor does what they ask as strangers.
+ * <p>Messages of the metadata log and requests from non-members bypass it.
  */
 public interface Wires {
 

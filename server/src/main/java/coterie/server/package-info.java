@@ -1,9 +1,9 @@
 /**
- * A node put together: storage, peers, the node itself and its HTTP side, started in order and
- * stopped in order.
+ * Assembles a node from storage, the peer transport, replication and the HTTP API, and starts and
+ * stops them in order.
  *
- * <p>Read {@link coterie.server.Server}, then {@link coterie.server.LocalCluster}. Here, and
- * nowhere else, the parts meet; what they do is theirs.
+ * <p>Start with {@code Server}, then {@code LocalCluster}. Only this package wires the components
+ * together; their logic belongs in their own packages.
  */
 @NullMarked
 package coterie.server;

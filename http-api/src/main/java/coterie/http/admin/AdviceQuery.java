@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Reads what {@code /v1/advice} is asked for. */
+/** Parses the query parameters of {@code /v1/advice}. */
 final class AdviceQuery {
 
     private static final Duration MOST_AFTER = Duration.ofMinutes(1);

@@ -22,7 +22,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 
-/** {@code /v1/node/backup} and its neighbours. Each reads on a thread of its own, one at a time. */
+/**
+ * Handles {@code /v1/node/backup} and related endpoints. Requests that read storage run one at a
+ * time, each on its own thread.
+ */
 public final class BackupRoutes {
 
     private final BackupSource source;
@@ -96,7 +99,9 @@ public final class BackupRoutes {
         }
     }
 
-    /** An answer's body for a thread that waits until each piece has left. */
+    /**
+     * A response body as a stream that blocks the writing thread until each piece has been sent.
+     */
     private static final class Body extends OutputStream {
 
         private static final long LOOK_MILLIS = 100;

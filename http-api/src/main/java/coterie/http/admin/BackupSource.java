@@ -5,10 +5,13 @@ import java.io.OutputStream;
 import java.util.SortedSet;
 import java.util.function.BooleanSupplier;
 
-/** A node's data as a whole. What may fail blocks. */
+/**
+ * Access to all of a node's data, for backups and bucket listings. Methods that throw {@link
+ * IOException} block.
+ */
 public interface BackupSource {
 
-    /** Where a backup goes. */
+    /** The destination of a backup. */
     interface Target {
 
         /**
@@ -19,12 +22,12 @@ public interface BackupSource {
     }
 
     /**
-     * What decides whether a backup may come back into the cluster.
+     * The state of a node that determines whether a backup may be restored into its cluster.
      *
-     * @param cluster its own id; empty until it has one
-     * @param ring a digest of who holds what; empty while that changes
-     * @param collectedAtMillis when this node last forgot a deletion, at the latest
-     * @param collectedUpToMillis when it had stored the newest of those, at the latest
+     * @param cluster the cluster's unique id; empty until it has one
+     * @param ring a digest of partition ownership; empty during a ring change
+     * @param collectedAtMillis an upper bound on when this node last purged a tombstone
+     * @param collectedUpToMillis an upper bound on when it stored the newest purged tombstone
      */
     record Horizon(
             String cluster,
@@ -33,7 +36,7 @@ public interface BackupSource {
             long collectedAtMillis,
             long collectedUpToMillis) {}
 
-    /** The buckets of which the node holds keys, and those that have properties. */
+    /** The buckets in which the node has keys, and the buckets that have properties. */
     record Buckets(
             SortedSet<String> ordinary, SortedSet<String> strong, SortedSet<String> configured) {}
 

@@ -23,7 +23,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** {@code /v1/buckets/{bucket}}: the properties of a bucket, on which the members agree. */
+/**
+ * Handles {@code /v1/buckets/{bucket}}: the properties of a bucket, which are part of the cluster
+ * metadata.
+ */
 public final class BucketRoutes {
 
     /** The most bytes of a bucket's properties as they are sent. */

@@ -17,10 +17,7 @@ import java.util.function.LongSupplier;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
-/**
- * How far the change of the ring under way is, as a document and as metrics. Safe to call from any
- * thread.
- */
+/** Reports the progress of the current ring change, as a document and as metrics. Thread-safe. */
 public final class ChangeProgress {
 
     private final ClusterView cluster;
@@ -35,7 +32,7 @@ public final class ChangeProgress {
         this.nanos = nanos;
     }
 
-    /** A change at one of its steps, and how far that is known to be. */
+    /** A ring change in progress, and the known progress of its current step. */
     private record UnderWay(Membership membership, Undertaking change, StepProgress step) {}
 
     /** What is under way, how far it is, and for whom it waits; or null. */

@@ -33,7 +33,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** {@code /v1/cluster} and below, as far as it reads. */
+/** Handles the read-only endpoints under {@code /v1/cluster}. */
 public record ClusterRoutes(
         ClusterView cluster,
         ClusterChanges changes,

@@ -13,7 +13,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code /} and {@code /console}: the page's files, which need no token since they hold no data.
+ * Serves the web console's static files at {@code /} and {@code /console}. They contain no data, so
+ * they need no access token.
  */
 public final class ConsoleRoutes {
 

@@ -13,8 +13,8 @@ import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 
 /**
- * The hints held for each other member, as metrics. They follow the members as they come and go;
- * who has gone is shown as long as hints for it are still held. Safe to call from any thread.
+ * Gauges for the hints that this node holds for each other member. Gauges are added and removed as
+ * membership changes. A former member keeps its gauges while hints for it remain. Thread-safe.
  */
 final class HintGauges {
 

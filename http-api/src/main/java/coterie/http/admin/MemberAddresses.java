@@ -3,10 +3,7 @@ package coterie.http.admin;
 import coterie.ring.NodeId;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Where members are found, as {@code HOST:PORT}, as far as this node knows. Safe to call from any
- * thread.
- */
+/** Looks up the {@code HOST:PORT} addresses of members, as known to this node. Thread-safe. */
 public interface MemberAddresses {
 
     /** Where clients find it, or null while its node has not said so yet. */

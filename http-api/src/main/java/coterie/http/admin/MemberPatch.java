@@ -11,10 +11,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client wants of a member to be other.
+ * A request to change a member's weight or zone.
  *
- * @param weight or null to leave it
- * @param zone or null to leave it
+ * @param weight the new weight, or null to keep it
+ * @param zone the new zone, or null to keep it
  */
 public record MemberPatch(@Nullable Integer weight, @Nullable String zone) {
 

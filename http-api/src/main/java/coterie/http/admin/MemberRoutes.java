@@ -31,11 +31,11 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * {@code /v1/cluster/members/{id}}, {@code …/cancel} and {@code …/accept-loss}: how operators
- * change the ring.
+ * Handles the endpoints that change the ring: {@code /v1/cluster/members/{id}}, {@code …/cancel}
+ * and {@code …/accept-loss}.
  *
- * <p>Whether a wish is granted, the log alone says, since this node may be behind. What is asked of
- * this node's own view is whom it can reach.
+ * <p>Only the metadata log decides whether a change is accepted, because this node's metadata may
+ * be stale. The local view is used only to check which members are reachable.
  */
 public final class MemberRoutes {
 
@@ -54,13 +54,13 @@ public final class MemberRoutes {
         this.status = status;
     }
 
-    /** Makes the document that tells of what was granted, and hands it over on any thread. */
+    /** Builds the plan document of an accepted change, and delivers it on any thread. */
     @FunctionalInterface
     private interface Plan {
         void make(AgreedState after, Consumer<PlanDocument> ready);
     }
 
-    /** How a request is to be taken, whatever it asks for. */
+    /** The options common to all ring change requests. */
     private record Manner(boolean force, boolean dryRun, long timeoutNanos) {
 
         static Manner of(HttpExchange exchange, RequestTarget target, Set<String> known) {
@@ -88,7 +88,7 @@ public final class MemberRoutes {
         }
     }
 
-    /** What is asked for, of the member that the path names. */
+    /** The change requested for the member named in the path. */
     @FunctionalInterface
     private interface Wish {
         RingChange of(NodeId id, byte[] body, boolean force);

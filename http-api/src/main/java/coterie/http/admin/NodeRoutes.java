@@ -16,7 +16,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.ToDoubleFunction;
 
-/** {@code /v1/node}, {@code /health} and {@code /metrics}: how this node is. */
+/**
+ * Handles {@code /v1/node}, {@code /health} and {@code /metrics}, which report this node's status.
+ */
 public final class NodeRoutes {
 
     private static final CharSequence METRICS_TYPE =

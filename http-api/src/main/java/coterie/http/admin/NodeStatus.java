@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** What the node tells of itself. Safe to call from any thread. */
+/** Provides a node's version, uptime and storage statistics. Thread-safe. */
 public interface NodeStatus {
 
     /** The version of this build. */

@@ -24,7 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** Writes what this node says about itself when a member asks. */
+/** Produces this node's reports when a member requests them. */
 public record OwnReports(
         Vertx vertx,
         ClusterView cluster,
@@ -45,7 +45,7 @@ public record OwnReports(
     /** Of each kind, so that a report stays within its limit. */
     static final int MOST_BUCKETS = 2_000;
 
-    /** The buckets of which a node holds keys. */
+    /** The buckets in which a node has keys. */
     record BucketNames(List<String> ordinary, List<String> strong, boolean complete) {}
 
     public void offerTo(MemberReports reports) {

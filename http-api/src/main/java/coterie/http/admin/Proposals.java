@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** Has commands agreed on for clients, and says what became of one that was not granted. */
+/**
+ * Proposes commands to the metadata log on behalf of clients, and responds with a problem if a
+ * command is not accepted.
+ */
 public final class Proposals {
 
     private static final Duration PAUSE = Duration.ofMillis(50);

@@ -21,7 +21,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** {@code /v1/hints} and {@code /v1/anti-entropy}: how far the replicas are from being equal. */
+/**
+ * Handles {@code /v1/hints} and {@code /v1/anti-entropy}, which report how far replicas are from
+ * converging.
+ */
 public final class RepairRoutes {
 
     private final NodeId self;

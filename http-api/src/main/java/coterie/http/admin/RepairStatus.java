@@ -9,7 +9,7 @@ import java.util.SortedSet;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
-/** What the node owes other nodes, and what they owe it. Safe to call from any thread. */
+/** Provides the status of a node's hints, pending repairs and anti-entropy repair. Thread-safe. */
 public interface RepairStatus {
 
     /** The hints that it holds, one entry for each target that has any, sorted by target. */
@@ -34,11 +34,13 @@ public interface RepairStatus {
     void comparisons(Consumer<Comparisons> listener);
 
     /**
-     * How the comparisons of a node stand.
+     * The state of a node's anti-entropy repair.
      *
-     * @param exchanges of each partition with each peer
-     * @param trustedTrees partitions whose Merkle trees are known to be those of what is stored
-     * @param untrustedTrees partitions whose trees are being rebuilt, or wait for it
+     * @param exchanges one for each partition and peer
+     * @param trustedTrees the number of partitions whose Merkle trees are known to match the stored
+     *     data
+     * @param untrustedTrees the number of partitions whose trees are being rebuilt or waiting to be
+     *     rebuilt
      */
     record Comparisons(List<PeerExchange> exchanges, int trustedTrees, int untrustedTrees) {
 

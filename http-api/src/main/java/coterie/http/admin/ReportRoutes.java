@@ -36,10 +36,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is put together from all members' reports: safety, load, the names of buckets, advice.
+ * Handles the endpoints that aggregate reports from all members: safety, load, storage, bucket
+ * names and advice.
  *
- * @param worker one thread, so that this never takes more than a core or holds up the metrics; the
- *     limit of requests bounds its queue
+ * @param worker a single thread, so that aggregation never uses more than one core or delays the
+ *     metrics; the request limit bounds its queue
  */
 public record ReportRoutes(ClusterView cluster, MemberReports reports, WorkerExecutor worker) {
 

@@ -16,15 +16,15 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far one step of a change is known to be. It never goes back: who has just come to lead has
- * yet to be told by the members, and takes nothing for made until then.
+ * The known progress of one step of a ring change. It never decreases, although a new leader counts
+ * no copies as finished until the members have reported to it.
  *
- * @param epoch of the step
- * @param copiesTotal replicas that the change makes, all of them in its first step
- * @param copiesLeft those of them that are not known to be made
- * @param needs without whom the step cannot end
- * @param first when somebody first told, and what was left then; the pace is reckoned from here
- * @param told the latest, or null while nobody has told
+ * @param epoch the epoch of the step
+ * @param copiesTotal the replicas that the change creates, all in its first step
+ * @param copiesLeft how many of them are not known to be finished
+ * @param needs the members without which the step cannot finish
+ * @param first the first progress report, from which the rate is computed
+ * @param told the latest progress report, or null before the first
  */
 record StepProgress(
         Epoch epoch,
@@ -34,10 +34,10 @@ record StepProgress(
         @Nullable First first,
         @Nullable TransferStatus told) {
 
-    /** What was left at some time. */
+    /** The number of remaining copies at one point in time. */
     record First(int copiesLeft, long nanos) {}
 
-    /** For what a step needs a member. */
+    /** The reason why a step depends on a member. */
     enum Need {
         /** It has replicas to make. */
         COPY,

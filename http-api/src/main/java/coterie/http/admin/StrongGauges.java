@@ -8,7 +8,7 @@ import coterie.telemetry.Meters;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
 
-/** Shows what strong keys wait for at this node, as metrics and in {@code /v1/node}. */
+/** Reports this node's backlog of work on strong keys, as metrics and in {@code /v1/node}. */
 public record StrongGauges(ClusterView cluster, StrongKeys keys) {
 
     void show(Meters meters) {

@@ -30,7 +30,10 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** {@code /v1/tokens}: who may do what, on which the members agree. */
+/**
+ * Handles {@code /v1/tokens}: access tokens and their roles, which are part of the cluster
+ * metadata.
+ */
 public record TokenRoutes(ClusterView cluster, Proposals proposals, AccessPolicy access) {
 
     private static final int MAX_BODY_BYTES = 4_096;

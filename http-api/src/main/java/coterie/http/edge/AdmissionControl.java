@@ -6,7 +6,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Lets requests to keys begin as their event loop can bear them, and sheds the others. */
+/** Admits key requests at the rate that their event loop can sustain, and sheds the rest. */
 public final class AdmissionControl {
 
     private final RequestMeter meter;

@@ -4,8 +4,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How much of something is in use, of the node's limit or of one client's part of it. Safe from any
- * thread.
+ * Counts the use of a resource against a limit: either the node's limit or one client's share of
+ * it. Thread-safe.
  */
 final class Allowance {
 

@@ -2,7 +2,10 @@ package coterie.http.edge;
 
 import java.util.Locale;
 
-/** What a request does: its name in metrics and traces, and what its caller needs for it. */
+/**
+ * The operations of the API, each with its name in metrics and traces and the permission that it
+ * requires.
+ */
 public enum ApiOperation {
     GET(Need.READ),
     PUT(Need.WRITE),
@@ -23,7 +26,10 @@ public enum ApiOperation {
     ADMIN(Need.ADMIN_OF_ALL),
     OTHER(Need.NOTHING);
 
-    /** The three roles are those on the bucket in the path. */
+    /**
+     * The permission that an operation requires. {@code READ}, {@code WRITE} and {@code ADMIN} are
+     * roles on the bucket in the path.
+     */
     enum Need {
         NOTHING,
         ANY_ROLE,

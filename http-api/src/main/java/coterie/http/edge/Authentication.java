@@ -20,8 +20,8 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /**
- * Finds out who asks: by the token, else by the certificate, else it is anonymous. Safe from any
- * thread.
+ * Identifies the caller of a request by access token, or else by client certificate. A caller with
+ * neither is anonymous. Thread-safe.
  */
 public final class Authentication {
 

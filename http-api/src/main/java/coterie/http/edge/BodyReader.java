@@ -13,8 +13,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects a request's body up to a limit. A body that is announced or turns out to be larger is
- * refused, one that stops half-way is forgotten: the consumer sees whole bodies only.
+ * Buffers a request body up to a size limit. A body whose declared or actual size exceeds the limit
+ * is rejected, and an incomplete body is discarded. The consumer receives only complete bodies.
  */
 public final class BodyReader {
 

@@ -9,11 +9,11 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses what a page of another origin has a browser send. Other clients send neither of the
- * headers by which browsers tell that.
+ * Rejects cross-origin requests from browsers. Other clients send neither of the headers that
+ * identify such requests.
  *
- * @param localHostsOnly whether public names are refused: a page whose name was turned to 127.0.0.1
- *     has this node's origin, and only its Host gives it away
+ * @param localHostsOnly whether to reject public host names. After DNS rebinding to 127.0.0.1, a
+ *     page has this node's origin, and only its {@code Host} header reveals it
  */
 public record BrowserGuard(boolean localHostsOnly) {
 

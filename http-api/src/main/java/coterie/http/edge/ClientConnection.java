@@ -15,7 +15,10 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
-/** One connection of a client: who it is, and what it may take. Used on its event loop. */
+/**
+ * The state of one client connection: the client's identity and its resource limits. Confined to
+ * the connection's event loop.
+ */
 public final class ClientConnection {
 
     private static final long LAST_SECONDS = 2;

@@ -3,12 +3,13 @@ package coterie.http.edge;
 import java.time.Duration;
 
 /**
- * How much of a node its clients may take.
+ * The limits on the resources that clients may use on a node.
  *
- * @param bytes in flight, of heads, bodies, records and answers each
- * @param clientPercent of connections, requests and bytes that one address may take
- * @param slowTimeout for a request's head, and for each piece of its body
- * @param idleTimeout after which a silent connection is closed; longer than any request may take
+ * @param bytes the bytes in flight; headers, bodies, records and responses each have this limit
+ * @param clientPercent the percentage of connections, requests and bytes that one address may use
+ * @param slowTimeout the timeout for a request's headers, and for each piece of its body
+ * @param idleTimeout the time after which an idle connection is closed; longer than any request may
+ *     take
  */
 public record ClientLimits(
         int connections,

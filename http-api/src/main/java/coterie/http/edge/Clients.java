@@ -7,7 +7,10 @@ import java.net.InetSocketAddress;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** What clients hold of the node, all together and by address. Safe from any thread. */
+/**
+ * Tracks the connections, requests and bytes that clients use, in total and by address.
+ * Thread-safe.
+ */
 final class Clients {
 
     /**
@@ -17,8 +20,8 @@ final class Clients {
     private static final int MOST_SURPLUS = 64;
 
     /**
-     * What one address holds, or all. Heads count apart, or requests sent ahead would leave their
-     * bodies no room.
+     * The quotas of one address, or of all clients. Headers are counted separately, so that
+     * pipelined requests cannot use up the space for their own bodies.
      */
     record Share(
             Allowance connections,

@@ -7,7 +7,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import java.util.function.LongSupplier;
 
-/** The text of {@code Date} (RFC 9110, §6.6.1), made once a second. Safe from any thread. */
+/** Caches the value of the {@code Date} header (RFC 9110, §6.6.1) for each second. Thread-safe. */
 final class DateHeader {
 
     private static final DateTimeFormatter FORMAT =

@@ -17,10 +17,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What {@code Coterie-Explain} asks for: who holds the key, and what was asked of whom up to the
- * answer.
+ * Builds the document that {@code Coterie-Explain} requests: the key's replicas, and the steps that
+ * the request took until its response.
  *
- * @param n of the request, or null for that of its key
+ * @param n the N of the request, or null for the key's default
  */
 record Explanation(Key key, @Nullable Integer n, boolean isStrong) {
 

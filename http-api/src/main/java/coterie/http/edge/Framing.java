@@ -10,8 +10,8 @@ import io.vertx.core.net.impl.ConnectionBase;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a request says of its body, and how its connection or stream is left where the body is not
- * read.
+ * Validates the framing of a request body, and cleans up the connection or stream if the body is
+ * not read.
  */
 public final class Framing {
 

@@ -2,7 +2,7 @@ package coterie.http.edge;
 
 import org.jspecify.annotations.Nullable;
 
-/** Whether the node takes clients' requests for values now. Safe to use from any thread. */
+/** Controls whether the node currently accepts client requests for data. Thread-safe. */
 public final class Gate {
 
     private volatile @Nullable String closedBecause;

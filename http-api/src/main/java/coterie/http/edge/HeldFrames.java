@@ -11,8 +11,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 
 /**
- * Tells {@link HeldHeads} how many bytes the decoder behind it holds back, since the rest of their
- * record or frame is still to come. Used on the connection's event loop.
+ * Counts the bytes of an incomplete TLS record or HTTP/2 frame that the next decoder has buffered,
+ * and reports them to {@code HeldHeads}. Confined to the connection's event loop.
  */
 abstract sealed class HeldFrames extends ChannelInboundHandlerAdapter {
 
@@ -98,7 +98,7 @@ abstract sealed class HeldFrames extends ChannelInboundHandlerAdapter {
         keptBytes = 0;
     }
 
-    /** A record has a type, a version and a length (RFC 8446, §5.1). */
+    /** Counts TLS records. A record header has a type, a version and a length (RFC 8446, §5.1). */
     static final class OfTls extends HeldFrames {
 
         private final Future<?> handshake;
@@ -122,8 +122,8 @@ abstract sealed class HeldFrames extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * A frame has a length, a type, flags and a stream (RFC 9113, §4.1); the stream counts as part
-     * of its body here.
+     * Counts HTTP/2 frames. A frame header has a length, a type, flags and a stream id (RFC 9113,
+     * §4.1). The stream id is treated as part of the body here.
      */
     static final class OfHttp2 extends HeldFrames {
 

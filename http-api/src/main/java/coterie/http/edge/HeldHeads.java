@@ -20,9 +20,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The heads that one connection has in memory: one that is unfinished, and those of requests that
- * wait or run. No route hears of the first two kinds, so they are counted around the decoder. Used
- * on the connection's event loop.
+ * Limits the memory that one connection's request headers use. It counts incomplete headers, and
+ * the headers of queued and running requests. The first two kinds have not reached a route yet, so
+ * they are counted before and after the decoder. Confined to the connection's event loop.
  */
 final class HeldHeads extends ChannelInboundHandlerAdapter {
 

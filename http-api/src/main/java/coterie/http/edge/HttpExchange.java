@@ -17,14 +17,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request and its answer.
+ * One HTTP request and its response.
  *
- * <p>Belongs to the event loop of its connection; {@link #onLoop} brings there what was called back
- * elsewhere. To answer a client that has gone does nothing.
+ * <p>An exchange is confined to its connection's event loop. Callbacks from other threads return to
+ * it through {@link #onLoop}. Responding to a client that has disconnected has no effect.
  *
- * <p>Whatever goes wrong here ends this request alone, as {@code 500}: every step towards its
- * answer is an {@link #attempt}. What a shard does on its own account is another matter: there an
- * exception means a state gone wrong, and ends the node.
+ * <p>Every step towards the response runs in {@link #attempt}, so an exception fails only this
+ * request, with {@code 500}. By contrast, an exception in a shard's own work indicates corrupt
+ * state, and stops the node.
  */
 public final class HttpExchange implements Completable<Void> {
 

@@ -14,7 +14,7 @@ import java.io.UncheckedIOException;
 import java.util.Locale;
 import java.util.regex.Pattern;
 
-/** Small documents as JSON, and the question whether a text is JSON. */
+/** Serializes small JSON documents, and parses and validates JSON text. */
 public final class Json {
 
     public static final String CONTENT_TYPE = "application/json";

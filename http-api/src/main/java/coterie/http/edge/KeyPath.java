@@ -3,7 +3,7 @@ package coterie.http.edge;
 import coterie.ring.Key;
 import java.nio.charset.StandardCharsets;
 
-/** What a path names below {@code /v1/kv/} or {@code /v1/strong/}. */
+/** Parses the bucket and key from a path under {@code /v1/kv/} or {@code /v1/strong/}. */
 public final class KeyPath {
 
     private static final String VERSION = "/v1/";

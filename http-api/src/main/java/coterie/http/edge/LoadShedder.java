@@ -9,17 +9,17 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * How many requests begin on one event loop: some in each of its turns, the others wait for a later
- * one, and who has waited for an eighth of the time that it has is shed.
+ * Limits how many requests start in each iteration of an event loop. The others wait for a later
+ * iteration, and a request that has waited for an eighth of its timeout is shed.
  *
- * <p>A loop reads from each of its connections in turn. With a thousand clients that ask at once, a
- * message of another node would stand behind a thousand requests, on each of its ways; every
- * request would take as long as all of them together, and under overload each would be answered, at
- * full speed, after its client had gone. As it is, what has begun ends sooner, and what has waited
- * too long is refused before anything was done for it. A loop that has little to do turns quickly,
- * so nobody waits there, however slow the replicas are.
+ * <p>An event loop reads from each of its connections in turn. Without a limit, a thousand
+ * concurrent client requests would delay every peer message, on every hop. Each request would take
+ * as long as all of them together, and an overloaded node would work at full speed on responses for
+ * clients that had already given up. With the limit, started requests finish sooner, and late ones
+ * are rejected before any work is done for them. A lightly loaded loop iterates quickly, so no
+ * request waits there, however slow the replicas are.
  *
- * <p>Used on its loop only.
+ * <p>Confined to its event loop.
  */
 final class LoadShedder {
 

@@ -1,6 +1,6 @@
 package coterie.http.edge;
 
-/** Numbers in requests: decimal digits alone, no sign, no blank. */
+/** Parses numbers in requests. Only decimal digits are allowed, without a sign or spaces. */
 public final class Numbers {
 
     private Numbers() {}

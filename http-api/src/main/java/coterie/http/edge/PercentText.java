@@ -9,9 +9,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Keys as text. In a request target every {@code %XX} is a byte and everything else is itself,
- * {@code +} too. In documents {@code %} and bytes that are not valid UTF-8 stand as {@code %XX},
- * and all else as it is.
+ * The percent-encoding of keys. In a request target, each {@code %XX} is one byte, and every other
+ * character is literal, including {@code +}. In documents, only {@code %} and bytes that are not
+ * valid UTF-8 are encoded as {@code %XX}.
  */
 public final class PercentText {
 

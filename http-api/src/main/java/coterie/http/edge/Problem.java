@@ -6,12 +6,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a request was not served, as an RFC 9457 problem document.
+ * An RFC 9457 problem document, which explains why a request failed.
  *
- * @param code what kind of problem
- * @param detail what was wrong with which value, and what is allowed
- * @param members further members of the document, in order
- * @param headers further headers of the answer
+ * @param code the kind of problem
+ * @param detail which value was wrong, why, and what is allowed
+ * @param members additional fields of the document, in order
+ * @param headers additional response headers
  */
 public record Problem(
         ProblemCode code,

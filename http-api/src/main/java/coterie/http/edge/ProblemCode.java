@@ -1,6 +1,6 @@
 package coterie.http.edge;
 
-/** The kinds of problem that a client can meet. Names and statuses do not change. */
+/** The problem types that the API returns. Their names and HTTP statuses are stable. */
 public enum ProblemCode {
     BAD_REQUEST(400, "bad-request", "The request is malformed"),
     INVALID_QUORUM(400, "invalid-quorum", "N, R or W is out of range"),

@@ -5,8 +5,8 @@ import coterie.replication.agreed.Grant;
 import io.vertx.core.http.HttpServerResponse;
 
 /**
- * What every request passes before its endpoint: where it comes from, whether there is room, who
- * asks, and whether they may.
+ * The checks that every request passes before its endpoint: origin, resource limits, authentication
+ * and authorization.
  */
 public record Reception(BrowserGuard browsers, Authentication authentication) {
 

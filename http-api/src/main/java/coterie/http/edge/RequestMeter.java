@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.DoubleStream;
 
-/** Counts and times the answers, by method and class of status. Safe from any thread. */
+/** Counts and times responses, by method and status class. Thread-safe. */
 public final class RequestMeter {
 
     /** Timed each on its own; the last one stands for all others. */

@@ -1,8 +1,8 @@
 package coterie.http.edge;
 
 /**
- * Ends the reading of a request that cannot be served. It has no stack trace: it says what the
- * client did, not where.
+ * Thrown to reject a request with a {@code Problem}. It has no stack trace, because it reports the
+ * client's error and not a place in the code.
  */
 public final class RequestRefused extends RuntimeException {
 

@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
 
 /**
- * What is told of one request, and to whom: the metrics, the logs, the collector of traces, and a
- * client that asks.
+ * Records the telemetry of one request: metrics, log entries, traces, and an explanation if the
+ * client requests one.
  */
 public final class RequestReport {
 
@@ -38,7 +38,7 @@ public final class RequestReport {
     static final CharSequence EXPLAIN = HttpHeaders.createOptimized("Coterie-Explain");
     private static final Pattern FIT_FOR_LOGS = Pattern.compile("[!-~]{1,128}");
 
-    /** Who hears of all requests. */
+    /** The telemetry sinks that all requests share. */
     record Audience(
             RequestMeter meter,
             ClusterView cluster,

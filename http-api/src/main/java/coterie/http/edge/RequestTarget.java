@@ -6,11 +6,11 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A request's target as it came over the wire: nothing is decoded, joined or cleaned, since {@code
- * a//b} and {@code ../x} are keys.
+ * The raw target of a request. It is neither decoded nor normalized, because {@code a//b} and
+ * {@code ../x} are valid keys.
  *
- * @param path up to the first {@code ?}
- * @param query after it, or empty
+ * @param path the part before the first {@code ?}
+ * @param query the part after it, or empty
  */
 public record RequestTarget(String path, String query) {
 

@@ -13,13 +13,13 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * Fills Vert.x Web's router: which endpoint answers which method of which path, and with what
- * problem all else is answered.
+ * Builds the Vert.x Web router. It maps each path and method to an endpoint, and all other requests
+ * to a problem.
  *
- * <p>Paths are matched as they came over the wire, since {@code a//b} and {@code ../x} are keys, by
- * regular expressions without groups. What a group, a {@code :parameter} or a {@code *} matches
- * would be decoded by the router, which refuses malformed escapes in words of its own; and where a
- * path is given as it is, {@code /v1/node/} is taken for {@code /v1/node}.
+ * <p>Raw paths are matched, because {@code a//b} and {@code ../x} are valid keys. The patterns are
+ * regular expressions without groups. The router would decode whatever a group, a {@code
+ * :parameter} or a {@code *} matches, and reject malformed escapes with its own error. With a
+ * literal path, it would treat {@code /v1/node/} as {@code /v1/node}.
  */
 public final class Routes {
 
@@ -31,13 +31,13 @@ public final class Routes {
     private final RequestReport.Audience audience;
     private final Reception reception;
 
-    /** Answers a request, or throws {@link RequestRefused}. */
+    /** Handles a request, or throws {@code RequestRefused}. */
     @FunctionalInterface
     public interface Endpoint {
         void serve(HttpExchange exchange, RequestTarget target);
     }
 
-    /** Some methods of a path, and what answers them. */
+    /** The endpoint for some methods of a path. */
     public record Served(List<HttpMethod> methods, ApiOperation operation, Endpoint endpoint) {
 
         public static Served on(HttpMethod method, ApiOperation operation, Endpoint endpoint) {

@@ -3,7 +3,7 @@ package coterie.http.keys;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** What an {@code Accept} header asks for: the value as it was written, or the object document. */
+/** Parses an {@code Accept} header to choose between the raw value and the object document. */
 final class Accepted {
 
     private Accepted() {}

@@ -7,7 +7,7 @@ import coterie.storage.version.Content;
 import io.vertx.core.http.HttpHeaders;
 import java.util.function.BiConsumer;
 
-/** Takes in the values that requests bring. */
+/** Reads the value and content type of a write request. */
 public final class ContentReader {
 
     static final String DEFAULT_CONTENT_TYPE = "application/octet-stream";

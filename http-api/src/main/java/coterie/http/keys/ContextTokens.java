@@ -15,16 +15,17 @@ import java.util.zip.Checksum;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Causal contexts as clients carry them: opaque, versioned, checksummed and bound to their key,
- * since a foreign or damaged context would erase siblings that its sender never saw.
+ * Encodes and decodes the causal contexts that clients receive and send back. A token is opaque,
+ * versioned, checksummed and bound to its key, because a corrupt context, or that of another key,
+ * would erase siblings that its sender never saw.
  *
- * <p>A token is base64url without padding of a byte for the format's version, the context's bytes,
- * and two checksums of four bytes (CRC-32C and CRC-32) over the version, the context, the bucket
- * and the key. It guards against mistakes, not against malice.
+ * <p>A token is unpadded base64url of a format byte, the context, and two four-byte checksums
+ * (CRC-32C and CRC-32). The checksums cover the format, the context, the bucket and the key. They
+ * protect against mistakes, not against attackers.
  *
- * <p>Format 1 is the context alone. Format 2, of buckets in which the last write wins, has eight
- * bytes before it: the greatest write time that the answer rested on. Either is taken everywhere,
- * since a bucket may change from one to the other while a client holds on to its token.
+ * <p>Format 1 holds only the context. Format 2, for last-write-wins buckets, precedes it with eight
+ * bytes: the greatest write time on which the response was based. Every bucket accepts both
+ * formats, because its conflict policy may change while a client holds a token.
  */
 public final class ContextTokens {
 
@@ -41,11 +42,11 @@ public final class ContextTokens {
     private ContextTokens() {}
 
     /**
-     * What a token stands for.
+     * A decoded token.
      *
-     * @param context what its client has seen
-     * @param latestMillis the greatest write time among it, milliseconds since 1970, or null where
-     *     the answer had none to tell
+     * @param context the writes that the client has seen
+     * @param latestMillis their greatest write time in milliseconds since 1970, or null if the
+     *     token has none
      */
     public record Seen(CausalContext context, @Nullable Long latestMillis) {}
 

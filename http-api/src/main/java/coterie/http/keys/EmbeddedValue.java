@@ -8,7 +8,10 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
 import java.util.Arrays;
 
-/** The bytes of a value that stands in a JSON document as {@code text} or {@code json}. */
+/**
+ * Extracts the bytes of a value that is embedded in a JSON document as {@code text} or {@code
+ * json}.
+ */
 public final class EmbeddedValue {
 
     private EmbeddedValue() {}

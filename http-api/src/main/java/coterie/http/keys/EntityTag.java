@@ -8,12 +8,12 @@ import coterie.storage.version.Siblings;
 import java.util.List;
 
 /**
- * Strong entity tags: equal at every node for equal siblings, context and representation, and
- * different otherwise.
+ * Computes strong entity tags. Tags are equal on all nodes for equal siblings, context and
+ * representation, and differ otherwise.
  *
- * <p>A dot names one write for ever, so the dots of the siblings and of the context say everything.
- * They are mixed into two lanes of 64 bits with the finalizer of SplitMix64 (Steele et al., "Fast
- * Splittable Pseudorandom Number Generators", OOPSLA 2014).
+ * <p>A dot identifies one write permanently, so it suffices to hash the dots of the siblings and of
+ * the context. They are mixed into two 64-bit lanes with the finalizer of SplitMix64 (Steele et
+ * al., "Fast Splittable Pseudorandom Number Generators", OOPSLA 2014).
  */
 final class EntityTag {
 

@@ -14,7 +14,7 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** What a node's failure is to a client. */
+/** Maps a node's {@link Failure}s to the problem documents that clients receive. */
 final class Failures {
 
     private Failures() {}

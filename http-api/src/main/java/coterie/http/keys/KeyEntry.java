@@ -22,8 +22,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one entry of a {@link KeysBody}. An unknown member is refused, since a misspelt condition
- * would let the write through.
+ * Parses one entry of a {@code KeysBody}. Unknown fields are rejected, because a misspelt condition
+ * would otherwise make the write unconditional.
  */
 final class KeyEntry {
 

@@ -28,7 +28,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** {@code /v1/kv/{bucket}/{key}}: reads, writes and deletes of values. */
+/** Handles {@code /v1/kv/{bucket}/{key}}: reads, writes and deletes of ordinary keys. */
 public final class KeyRoutes {
 
     private static final Set<String> READ_PARAMETERS = Set.of("replica");

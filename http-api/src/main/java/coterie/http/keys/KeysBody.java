@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The body of a transaction or a snapshot: {@code {"keys":[…]}}. It is read as a stream, so that a
- * JSON value keeps its bytes and builds no tree.
+ * Parses the body of a transaction or snapshot request: {@code {"keys":[…]}}. It uses a streaming
+ * parser, which preserves the bytes of JSON values and builds no tree.
  */
 final class KeysBody {
 

@@ -21,7 +21,10 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** {@code GET /v1/kv/{bucket}}: a bucket's keys, page by page; the same for strong ones. */
+/**
+ * Handles {@code GET /v1/kv/{bucket}}, the paged listing of a bucket's keys. It also lists strong
+ * keys.
+ */
 public final class ListRoute {
 
     private static final int DEFAULT_LIMIT = 1_000;

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** What the body of a request to a lock says. */
+/** Parses the body of a lock request. */
 final class LockBody {
 
     private static final JsonNode DEFAULT_TTL = TextNode.valueOf("10s");

@@ -24,7 +24,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** {@code /v1/locks/{name}}: locks that run out unless they are renewed. */
+/** Handles {@code /v1/locks/{name}}: locks that expire unless they are renewed. */
 public final class LockRoutes {
 
     /** The most bytes of a body. */

@@ -6,11 +6,11 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * As much of a {@code Content-Type} as decides how a value stands in an object document.
+ * The parts of a {@code Content-Type} that determine how a value is embedded in an object document.
  *
  * @param type in lower case, such as {@code text/plain}
- * @param charset its parameter, or UTF-8; null for one that this JVM does not know, or can only
- *     read
+ * @param charset the charset parameter, by default UTF-8; null if this JVM does not know it or can
+ *     only decode it
  */
 public record MediaType(String type, @Nullable Charset charset) {
 

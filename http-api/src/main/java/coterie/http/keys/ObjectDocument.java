@@ -28,10 +28,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All siblings of a key in one JSON document; of a strong key its one value, in the same form.
+ * Serializes all siblings of a key as one JSON document. The single value of a strong key uses the
+ * same format.
  *
- * <p>A JSON value is embedded as it was written, character for character, so that no number loses a
- * digit on the way through somebody's floating point.
+ * <p>A JSON value is embedded verbatim, so that no number loses precision in a conversion to
+ * floating point.
  */
 public final class ObjectDocument {
 

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Writes the answer to a read: the value, the object document, or that there is nothing. */
+/** Writes the response to a read: the value, the object document, or "not found". */
 final class ReadAnswer {
 
     private static final CharSequence REPLICAS = HttpHeaders.createOptimized("Coterie-Replicas");

@@ -13,13 +13,13 @@ import java.math.BigInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The consistency that a request asks for in its headers.
+ * The consistency options and timeout in a request's headers.
  *
- * @param n the N asked for, or null for the bucket's
+ * @param n the requested N, or null for the bucket's
  * @param count the R of a read or the W of a write, or null for the bucket's
- * @param kind the kind of quorum asked for, or null for the bucket's
+ * @param kind the requested kind of quorum, or null for the bucket's
  * @param context the opaque context, or null
- * @param timeoutNanos after which the request fails
+ * @param timeoutNanos the time after which the request fails
  */
 public record RequestHeaders(
         @Nullable Integer n,

@@ -1,6 +1,6 @@
 package coterie.http.keys;
 
-/** What a request is for, as far as it decides which headers apply. */
+/** The kind of a request, which determines the headers that apply to it. */
 enum RequestKind {
     /** {@code Coterie-R} applies. */
     READ,

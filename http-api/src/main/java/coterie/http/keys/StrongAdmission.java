@@ -15,8 +15,8 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a request to strong keys begin once its loop can bear it and its lock is known to have given
- * its token.
+ * Admits a request to strong keys once its event loop has capacity, and its fencing token is known
+ * to have been issued by its lock.
  */
 public record StrongAdmission(AdmissionControl admission, GivenTokens tokens) {
 

@@ -16,7 +16,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** What the headers of a request to a strong key may say. */
+/** Parses and validates the headers of a request to a strong key. */
 public final class StrongHeaders {
 
     /** They choose a guarantee, and a strong key has one alone. */

@@ -25,7 +25,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** {@code /v1/strong/{bucket}} and the keys below it, each with one linearizable value. */
+/** Handles {@code /v1/strong/{bucket}} and its keys, each of which has one linearizable value. */
 public final class StrongRoutes {
 
     private final StrongKeys keys;

@@ -28,7 +28,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** {@code /v1/transactions/{id}} and {@code /v1/snapshot}: several strong keys at one moment. */
+/**
+ * Handles {@code /v1/transactions/{id}} and {@code /v1/snapshot}: atomic writes and reads of
+ * several strong keys.
+ */
 public record TransactionRoutes(
         StrongKeys keys, RequestMeter meter, StrongAdmission admission, int maxValueBytes) {
 
