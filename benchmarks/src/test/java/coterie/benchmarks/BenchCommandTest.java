@@ -200,15 +200,15 @@ class BenchCommandTest {
     }
 
     @Test
-    void whatIsWrittenToFilesHasATableFiguresAndCharts(@TempDir Path folder) throws IOException {
-        assertThat(run("--mix=C", "--output=" + folder, "--name=reads", "--runs=2")).isZero();
+    void whatIsWrittenToFilesHasATableFiguresAndCharts(@TempDir Path directory) throws IOException {
+        assertThat(run("--mix=C", "--output=" + directory, "--name=reads", "--runs=2")).isZero();
 
-        assertThat(Files.readString(folder.resolve("reads.md")))
+        assertThat(Files.readString(directory.resolve("reads.md")))
                 .contains("- command: ./coterie --url=", "| variant | operations/s |", "| mix C | ")
                 .contains("![Throughput under load from outside](reads-throughput.svg)");
-        assertThat(Files.readAllLines(folder.resolve("reads.csv"))).hasSize(5);
-        assertThat(folder.resolve("reads-throughput.svg")).isNotEmptyFile();
-        assertThat(folder.resolve("reads-cost.svg")).isNotEmptyFile();
+        assertThat(Files.readAllLines(directory.resolve("reads.csv"))).hasSize(5);
+        assertThat(directory.resolve("reads-throughput.svg")).isNotEmptyFile();
+        assertThat(directory.resolve("reads-cost.svg")).isNotEmptyFile();
     }
 
     private JsonNode bench(String... options) throws IOException {

@@ -111,8 +111,8 @@ class LinksTest {
                     new SimpleFileVisitor<>() {
                         @Override
                         public FileVisitResult preVisitDirectory(
-                                Path folder, BasicFileAttributes attributes) {
-                            return NOT_OURS.contains(String.valueOf(folder.getFileName()))
+                                Path directory, BasicFileAttributes attributes) {
+                            return NOT_OURS.contains(String.valueOf(directory.getFileName()))
                                     ? FileVisitResult.SKIP_SUBTREE
                                     : FileVisitResult.CONTINUE;
                         }

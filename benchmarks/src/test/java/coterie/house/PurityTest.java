@@ -61,7 +61,7 @@ class PurityTest {
                 .orShould()
                 .callMethodWhere(calls(java.util.UUID.class, "randomUUID"))
                 .orShould()
-                .callMethodWhere(calls(java.util.Collections.class, "shuffle"))
+                .callMethod(java.util.Collections.class, "shuffle", java.util.List.class)
                 .orShould()
                 .callMethodWhere(calls(java.util.random.RandomGenerator.class, "getDefault|of"))
                 .orShould()

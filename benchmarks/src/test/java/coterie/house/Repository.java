@@ -52,7 +52,7 @@ final class Repository {
     /** The classes of every module, without their tests. */
     static JavaClasses productClasses() {
         return new ClassFileImporter()
-                .importPaths(MODULES.stream().map(module -> folder(module, "classes")).toList());
+                .importPaths(MODULES.stream().map(module -> directory(module, "classes")).toList());
     }
 
     /**
@@ -62,36 +62,37 @@ final class Repository {
     static JavaClasses innerClasses() {
         return new ClassFileImporter()
                 .importPaths(
-                        folder("ring", "classes"),
-                        folder("ring", "test-classes").resolve("coterie/ring/property"),
-                        folder("consensus", "classes"),
-                        folder("storage", "classes"),
-                        folder("replication", "classes"),
-                        folder("simulator", "classes"),
-                        folder("simulator", "test-classes").resolve("coterie/consensus/simulation"),
-                        folder("simulator", "test-classes")
+                        directory("ring", "classes"),
+                        directory("ring", "test-classes").resolve("coterie/ring/property"),
+                        directory("consensus", "classes"),
+                        directory("storage", "classes"),
+                        directory("replication", "classes"),
+                        directory("simulator", "classes"),
+                        directory("simulator", "test-classes")
+                                .resolve("coterie/consensus/simulation"),
+                        directory("simulator", "test-classes")
                                 .resolve("coterie/replication/simulation"));
     }
 
     /** Whether the build made a class from the sources of this module. */
     static DescribedPredicate<JavaClass> inModule(String module) {
-        String folder = ROOT.resolve(module).resolve("target").toUri().toString();
+        String directory = ROOT.resolve(module).resolve("target").toUri().toString();
         return DescribedPredicate.describe(
                 "in module " + module,
                 javaClass ->
                         javaClass
                                 .getBaseComponentType()
                                 .getSource()
-                                .map(source -> source.getUri().toString().startsWith(folder))
+                                .map(source -> source.getUri().toString().startsWith(directory))
                                 .orElse(false));
     }
 
-    private static Path folder(String module, String kind) {
-        Path folder = ROOT.resolve(module).resolve("target").resolve(kind);
-        if (!Files.isDirectory(folder)) {
+    private static Path directory(String module, String kind) {
+        Path directory = ROOT.resolve(module).resolve("target").resolve(kind);
+        if (!Files.isDirectory(directory)) {
             throw new IllegalStateException(
-                    folder + " is missing: build with -am, or the whole project");
+                    directory + " is missing: build with -am, or the whole project");
         }
-        return folder;
+        return directory;
     }
 }

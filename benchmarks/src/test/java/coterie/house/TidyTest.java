@@ -26,8 +26,8 @@ class TidyTest {
     private static final int CYCLE_FILES = 15;
 
     /**
-     * Whole words of a name in camel case: a Database may be, a Data may not. A data folder is what
-     * users call it.
+     * Whole words of a name in camel case: a Database may be, a Data may not. A data directory is
+     * what users call it.
      */
     private static final Pattern BANNED_NAME =
             Pattern.compile("(Manager|Helper|Utils?|Processor|Data(?!Folder)|Info|Impl)(?![a-z])");

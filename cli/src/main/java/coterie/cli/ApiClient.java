@@ -171,7 +171,7 @@ final class ApiClient {
 
     /**
      * Sends a request, and waits until the answer begins. The rest of it stays with the node until
-     * it is asked for, so that many may be under way which the memory would not hold together.
+     * it is asked for, so that many may be in progress which the memory would not hold together.
      *
      * @throws UnreachableException where no answer comes; the same where the rest of it does not
      */

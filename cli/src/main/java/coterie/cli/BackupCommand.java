@@ -48,11 +48,11 @@ final class BackupCommand implements Subcommand {
         if (Files.exists(file) && !Files.isRegularFile(file)) {
             throw new ProblemException("backup-failed: " + file + " is not a file");
         }
-        Path folder = Objects.requireNonNull(file.toAbsolutePath().getParent());
+        Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent());
         Path part = null;
         try {
             // Only its owner may read a temporary file, and so the backup.
-            part = Files.createTempFile(folder, file.getFileName() + ".", ".part");
+            part = Files.createTempFile(directory, file.getFileName() + ".", ".part");
             part.toFile().deleteOnExit();
             String summary;
             try (FileOutputStream out = new FileOutputStream(part.toFile())) {
@@ -60,7 +60,7 @@ final class BackupCommand implements Subcommand {
                 out.getFD().sync();
             }
             Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
-            DurableFile.syncDirectory(folder);
+            DurableFile.syncDirectory(directory);
             System.out.println(file + ": " + summary);
         } catch (IOException e) {
             throw new ProblemException(

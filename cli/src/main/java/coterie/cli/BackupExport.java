@@ -35,15 +35,15 @@ final class BackupExport implements BackupReader.Visitor {
     /** Keys of all buckets arrive mixed, and there may be too many files to keep open. */
     private static final int MAX_BUFFERED_BYTES = 8 << 20;
 
-    private final Path folder;
+    private final Path directory;
     private final Omissions omissions;
     private final Map<Part, Path> files = new LinkedHashMap<>();
     private final Map<Path, List<byte[]>> buffered = new LinkedHashMap<>();
     private long bufferedBytes;
     private long keys;
 
-    BackupExport(Path folder, Omissions omissions) {
-        this.folder = folder;
+    BackupExport(Path directory, Omissions omissions) {
+        this.directory = directory;
         this.omissions = omissions;
     }
 
@@ -52,7 +52,7 @@ final class BackupExport implements BackupReader.Visitor {
         AgreedState agreed = backups.agreed();
         // Unfinished until the end, whichever parts there turn out to be.
         ClusterExport.begin(SOURCE, Map.of(), List.of(new Part("unknown", false)))
-                .save(folder, 0, null, 0);
+                .save(directory, 0, null, 0);
         omissions.clear();
         backups.missing().forEach(id -> omissions.add(Omissions.Kind.MISSING_MEMBER, id));
         Map<String, JsonNode> properties = new TreeMap<>();
@@ -74,7 +74,7 @@ final class BackupExport implements BackupReader.Visitor {
             }
         }
         ClusterExport.begin(SOURCE, properties, List.copyOf(files.keySet()))
-                .save(folder, files.size(), null, 0);
+                .save(directory, files.size(), null, 0);
         return keys;
     }
 
@@ -104,7 +104,7 @@ final class BackupExport implements BackupReader.Visitor {
     private void add(Part part, byte[] document) throws IOException {
         Path file = files.get(part);
         if (file == null) {
-            file = Files.write(part.file(folder, files.size()), new byte[0]);
+            file = Files.write(part.file(directory, files.size()), new byte[0]);
             files.put(part, file);
         }
         byte[] line = ObjectLine.of(document);

@@ -19,7 +19,7 @@ import java.util.TreeSet;
 /** Finds the buckets of a cluster. Each member knows only the buckets of its own keys. */
 final class ClusterBuckets {
 
-    private static final int MOST_LOOKS = 10;
+    private static final int MAX_LOOKS = 10;
     private static final Duration PAUSE = Duration.ofMillis(200);
 
     /** Longer than a member reuses its report for {@code /v1/buckets}. */
@@ -74,7 +74,7 @@ final class ClusterBuckets {
     private void askMember(String address) throws InterruptedException {
         // Members learn a cluster's own id one after the other, so ids may differ for a moment.
         for (int look = 1; !any.at(address).cluster().equals(any.cluster()); look++) {
-            if (look == MOST_LOOKS) {
+            if (look == MAX_LOOKS) {
                 throw new ProblemException(
                         "not-exported: from this machine, "
                                 + address

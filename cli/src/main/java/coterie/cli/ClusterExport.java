@@ -42,14 +42,14 @@ record ClusterExport(
         }
 
         /** Numbered, since some file systems take Carts for carts. */
-        Path file(Path folder, int index) {
-            return folder.resolve((index + 1) + "-" + KeyParameters.encoded(bucket) + ".jsonl");
+        Path file(Path directory, int index) {
+            return directory.resolve((index + 1) + "-" + KeyParameters.encoded(bucket) + ".jsonl");
         }
     }
 
-    /** Null where the folder has none. */
-    static @Nullable ClusterExport in(Path folder) throws IOException {
-        Path index = folder.resolve(INDEX);
+    /** Null where the directory has none. */
+    static @Nullable ClusterExport in(Path directory) throws IOException {
+        Path index = directory.resolve(INDEX);
         try {
             return read(Files.readAllBytes(index), index);
         } catch (NoSuchFileException _) {
@@ -60,17 +60,17 @@ record ClusterExport(
     static ClusterExport read(byte[] json, Path index) {
         try {
             ClusterExport export = READER.readValue(json);
-            if (export != null && export.isSound()) {
+            if (export != null && export.isIntact()) {
                 return export;
             }
         } catch (IOException _) {
-            // It is refused below, like one that is JSON and makes no sense.
+            // It is rejected below, like one that is JSON and makes no sense.
         }
         throw new ProblemException(
                 "bad-request: " + index + " is not an index written by export-all");
     }
 
-    private boolean isSound() {
+    private boolean isIntact() {
         return Stream.of(cluster, properties, parts, lengths).allMatch(Objects::nonNull)
                 && lengths.size() <= parts.size()
                 && lengths.stream().allMatch(Objects::nonNull)
@@ -85,18 +85,18 @@ record ClusterExport(
      * This export with the buckets and properties that the cluster has now, and without the
      * progress that its files no longer show.
      */
-    ClusterExport resumed(ClusterExport now, Path folder) throws IOException {
+    ClusterExport resumed(ClusterExport now, Path directory) throws IOException {
         List<Part> all = Stream.concat(parts.stream(), now.parts.stream()).distinct().toList();
-        int intact = intactParts(folder);
+        int intact = intactParts(directory);
         return intact == done()
                 ? new ClusterExport(cluster, now.properties, all, lengths, after, bytes)
                 : new ClusterExport(
                         cluster, now.properties, all, lengths.subList(0, intact), null, 0);
     }
 
-    private int intactParts(Path folder) throws IOException {
+    private int intactParts(Path directory) throws IOException {
         for (int part = 0; part < done(); part++) {
-            Path file = file(folder, part);
+            Path file = file(directory, part);
             if (!Files.exists(file) || Files.size(file) != lengths.get(part)) {
                 return part;
             }
@@ -105,20 +105,20 @@ record ClusterExport(
     }
 
     /** Writes the index with that progress. */
-    ClusterExport save(Path folder, int wholeParts, @Nullable String lastKey, long length)
+    ClusterExport save(Path directory, int wholeParts, @Nullable String lastKey, long length)
             throws IOException {
         List<Long> whole = new ArrayList<>(lengths.subList(0, Math.min(done(), wholeParts)));
         while (whole.size() < wholeParts) {
-            whole.add(Files.size(file(folder, whole.size())));
+            whole.add(Files.size(file(directory, whole.size())));
         }
         ClusterExport next = new ClusterExport(cluster, properties, parts, whole, lastKey, length);
         DurableFile.replace(
-                folder, INDEX, ByteBuffer.wrap(new JsonMapper().writeValueAsBytes(next)));
+                directory, INDEX, ByteBuffer.wrap(new JsonMapper().writeValueAsBytes(next)));
         return next;
     }
 
-    Path file(Path folder, int part) {
-        return parts.get(part).file(folder, part);
+    Path file(Path directory, int part) {
+        return parts.get(part).file(directory, part);
     }
 
     boolean isFinished() {

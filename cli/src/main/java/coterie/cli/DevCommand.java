@@ -92,20 +92,20 @@ final class DevCommand implements Subcommand {
         Settings settings = Settings.from(sources);
         Logging.follow(settings.telemetry());
         Path given = data;
-        Path folder = given != null ? given : temporary();
+        Path directory = given != null ? given : temporary();
         if (given == null) {
             System.err.println(
                     "coterie: data is in the temporary directory "
-                            + folder
+                            + directory
                             + ", which is deleted on exit");
         }
         LocalCluster cluster =
-                new LocalCluster(nodes, httpPort, folder, settings, NodeProcess.host());
+                new LocalCluster(nodes, httpPort, directory, settings, NodeProcess.host());
         NodeProcess.End end =
                 new NodeProcess.End(() -> {
                     cluster.stop();
                     if (given == null) {
-                        remove(folder);
+                        remove(directory);
                     }
                 });
         try {
@@ -216,8 +216,8 @@ final class DevCommand implements Subcommand {
         return server == null ? "killed" : server.isReady() ? "serving" : "starting";
     }
 
-    private static void remove(Path folder) {
-        try (Stream<Path> files = Files.walk(folder)) {
+    private static void remove(Path directory) {
+        try (Stream<Path> files = Files.walk(directory)) {
             files.sorted(Comparator.reverseOrder())
                     .forEach(file -> {
                         if (!file.toFile().delete()) {

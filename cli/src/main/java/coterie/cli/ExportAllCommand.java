@@ -59,13 +59,13 @@ final class ExportAllCommand implements Subcommand {
     @Parameters(
             paramLabel = "DIR",
             description = "the target directory, which is created if necessary")
-    private Path folder = Path.of("");
+    private Path directory = Path.of("");
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        StandardStream.requireDirectory(command.commandLine(), folder);
+        StandardStream.requireDirectory(command.commandLine(), directory);
         StandardStream.requireOneReader(command.commandLine());
-        Omissions omissions = new Omissions(folder);
+        Omissions omissions = new Omissions(directory);
         int tokens = backups.isEmpty() ? fromCluster(omissions) : fromBackups(omissions);
         if (tokens > 0) {
             System.err.println(
@@ -74,20 +74,20 @@ final class ExportAllCommand implements Subcommand {
         if (omissions.report()) {
             throw new ProblemException(
                     "incomplete: "
-                            + folder
+                            + directory
                             + " lacks the data named above; 'import-all' can import the rest");
         }
-        System.err.println("exported all to " + folder);
+        System.err.println("exported all to " + directory);
         return 0;
     }
 
     /** The unfinished export of this source in the directory, or null if there is none. */
     private @Nullable ClusterExport unfinished(String source) throws IOException {
-        ClusterExport export = ClusterExport.in(Files.createDirectories(folder));
+        ClusterExport export = ClusterExport.in(Files.createDirectories(directory));
         if (export != null && (export.isFinished() || !export.cluster().equals(source))) {
             throw new ProblemException(
                     "not-exported: "
-                            + folder
+                            + directory
                             + " contains a finished export or an export of another cluster; choose another directory");
         }
         return export;
@@ -96,7 +96,7 @@ final class ExportAllCommand implements Subcommand {
     /** Returns the number of access tokens. */
     private int fromBackups(Omissions omissions) throws IOException {
         var _ = unfinished(BackupExport.SOURCE);
-        Path copy = folder.resolve("standard-input.zip");
+        Path copy = directory.resolve("standard-input.zip");
         try {
             List<BackupFile> files = new ArrayList<>();
             for (Path file : StandardStream.spooled(backups, copy)) {
@@ -109,7 +109,7 @@ final class ExportAllCommand implements Subcommand {
                                 + reader.missing()
                                 + "; add the files, or use --allow-missing");
             }
-            System.err.println(new BackupExport(folder, omissions).write(reader) + " keys");
+            System.err.println(new BackupExport(directory, omissions).write(reader) + " keys");
             return reader.agreed().credentials().size();
         } finally {
             if (backups.contains(StandardStream.NAME)) {
@@ -130,14 +130,14 @@ final class ExportAllCommand implements Subcommand {
             omissions.clear();
         }
         ClusterExport export =
-                begun == null ? buckets.export() : begun.resumed(buckets.export(), folder);
+                begun == null ? buckets.export() : begun.resumed(buckets.export(), directory);
         buckets.missing().forEach(id -> omissions.add(Omissions.Kind.MISSING_MEMBER, id));
         omissions.save();
-        export.save(folder, export.done(), export.after(), export.bytes());
+        export.save(directory, export.done(), export.after(), export.bytes());
         for (int part = export.done(); part < export.parts().size(); part++) {
             export(api, export, part, buckets.missing().size(), omissions);
             omissions.save();
-            export = export.save(folder, part + 1, null, 0);
+            export = export.save(directory, part + 1, null, 0);
         }
         return tokens;
     }
@@ -185,7 +185,7 @@ final class ExportAllCommand implements Subcommand {
             throws IOException {
         ClusterExport.Part part = export.parts().get(number);
         try (FileOutputStream out =
-                new FileOutputStream(export.file(folder, number).toFile(), true)) {
+                new FileOutputStream(export.file(directory, number).toFile(), true)) {
             FileChannel file = out.getChannel();
             boolean resumes = file.size() >= export.bytes();
             file.truncate(resumes ? export.bytes() : 0);
@@ -200,7 +200,7 @@ final class ExportAllCommand implements Subcommand {
                                 file.force(true);
                                 omissions.save();
                                 if (!keys.isEmpty()) {
-                                    export.save(folder, number, keys.getLast(), file.size());
+                                    export.save(directory, number, keys.getLast(), file.size());
                                 }
                                 System.err.println(
                                         export.title(number) + ": " + file.size() + " bytes");

@@ -29,7 +29,7 @@ import picocli.CommandLine.Mixin;
         mixinStandardHelpOptions = true)
 final class ExportCommand implements Subcommand {
 
-    /** Reads under way at once. Of their values only the one that is printed is in memory. */
+    /** Reads in progress at once. Of their values only the one that is printed is in memory. */
     private static final int CONCURRENT_READS = 8;
 
     @Mixin private final ClientOptions client = new ClientOptions();

@@ -54,7 +54,7 @@ final class FileText {
     private final CharsetDecoder decoder;
     private final ByteBuffer raw = ByteBuffer.allocate(CHUNK_BYTES).flip();
     private final CharBuffer chars = CharBuffer.allocate(CHUNK_BYTES);
-    private final long mostBytes;
+    private final long maxBytes;
     private byte[] ahead = new byte[CHUNK_BYTES];
     private int from;
     private int to;
@@ -79,10 +79,10 @@ final class FileText {
     }
 
     /**
-     * @param mostBytes that a record may have
+     * @param maxBytes that a record may have
      */
-    FileText(InputStream file, long mostBytes) throws IOException {
-        this.mostBytes = mostBytes;
+    FileText(InputStream file, long maxBytes) throws IOException {
+        this.maxBytes = maxBytes;
         BufferedInputStream plain = new BufferedInputStream(file, CHUNK_BYTES);
         byte[] start = start(plain);
         if (GzipCompressorInputStream.matches(start, start.length)) {
@@ -245,12 +245,12 @@ final class FileText {
      * @throws ProblemException where what lies ahead is too long already; it stays there
      */
     private boolean fill() throws IOException {
-        if (to - from > mostBytes) {
+        if (to - from > maxBytes) {
             throw new ProblemException(
                     "bad-line: line "
                             + place.line()
                             + " begins a record of more than "
-                            + mostBytes
+                            + maxBytes
                             + " bytes, which does not fit in memory; allow more with a heap"
                             + " ten times its size, such as COTERIE_JAVA_OPTS=-Xmx10g");
         }
@@ -308,7 +308,7 @@ final class FileText {
 
     /** Twice the need, but hardly more than a record may take. */
     private int roomy(int neededBytes) {
-        long enough = Math.min(2L * neededBytes, mostBytes + 4L * CHUNK_BYTES);
+        long enough = Math.min(2L * neededBytes, maxBytes + 4L * CHUNK_BYTES);
         return (int) Math.max(neededBytes, enough);
     }
 

@@ -79,7 +79,7 @@ final class HeldLock {
                 lock = null;
             } catch (ProblemException | UnreachableException e) {
                 if (left.isZero()
-                        || (e instanceof ProblemException problem && problem.isRefusal())) {
+                        || (e instanceof ProblemException problem && problem.isRejection())) {
                     throw e;
                 }
                 if (!hasWarned) {
@@ -132,7 +132,7 @@ final class HeldLock {
     }
 
     /**
-     * Lets the lock's time begin anew. Returns false where it is lost.
+     * Lets the lock's time begin again. Returns false where it is lost.
      *
      * @throws ProblemException or {@link UnreachableException} where nobody can tell
      */

@@ -35,34 +35,34 @@ final class ImportAllCommand implements Subcommand {
     @Mixin private final ClientOptions.Timeout timeout = new ClientOptions.Timeout();
 
     @Parameters(paramLabel = "DIR", description = "the directory that 'export-all' wrote")
-    private Path folder = Path.of("");
+    private Path directory = Path.of("");
 
     @Override
     public Integer call() throws IOException {
-        StandardStream.requireDirectory(command.commandLine(), folder);
-        ClusterExport export = ClusterExport.in(folder);
+        StandardStream.requireDirectory(command.commandLine(), directory);
+        ClusterExport export = ClusterExport.in(directory);
         if (export == null || !export.isFinished()) {
             throw new ProblemException(
                     "not-imported: "
-                            + folder
+                            + directory
                             + " does not contain a finished export; run 'export-all' again to"
                             + " finish it");
         }
         ApiClient api = client.client();
         export.properties().forEach((bucket, properties) -> set(api, bucket, properties));
         String name = "imported-into-" + KeyParameters.encoded(api.cluster());
-        DurableFile progress = new DurableFile(folder, name);
+        DurableFile progress = new DurableFile(directory, name);
         int done =
                 progress.read() instanceof DurableFile.Sound sound
                         ? ByteBuffer.wrap(sound.bytes()).getInt()
                         : 0;
         for (; done < export.parts().size(); done++) {
-            if (Files.isWritable(folder)) {
+            if (Files.isWritable(directory)) {
                 progress.write(ByteBuffer.allocate(Integer.BYTES).putInt(done).array());
             }
             ClusterExport.Part part = export.parts().get(done);
             System.err.println(export.title(done));
-            Path file = export.file(folder, done);
+            Path file = export.file(directory, done);
             if (Files.size(file) != export.lengths().get(done)) {
                 throw new ProblemException(
                         "not-imported: "
@@ -85,11 +85,11 @@ final class ImportAllCommand implements Subcommand {
                                                 timeout.headers()));
             }
         }
-        if (Files.isWritable(folder)) {
-            Files.deleteIfExists(folder.resolve(name));
+        if (Files.isWritable(directory)) {
+            Files.deleteIfExists(directory.resolve(name));
         }
-        var _ = new Omissions(folder).report();
-        System.err.println("imported all of " + folder);
+        var _ = new Omissions(directory).report();
+        System.err.println("imported all of " + directory);
         return 0;
     }
 

@@ -59,7 +59,7 @@ final class ImportCommand implements Subcommand {
     @Option(
             names = "--continue",
             description = "list rejected lines and continue, instead of stopping at the first")
-    private boolean mayGoOn;
+    private boolean mayContinue;
 
     @Parameters(index = "0", paramLabel = "BUCKET", description = "the bucket")
     private String bucket = "";
@@ -72,7 +72,7 @@ final class ImportCommand implements Subcommand {
 
     private final AtomicLong stored = new AtomicLong();
     private final AtomicLong unchanged = new AtomicLong();
-    private final AtomicLong refused = new AtomicLong();
+    private final AtomicLong rejected = new AtomicLong();
     private final AtomicLong progress = new AtomicLong();
     private final AtomicReference<@Nullable Failed> failure = new AtomicReference<>();
 
@@ -121,7 +121,7 @@ final class ImportCommand implements Subcommand {
         if (failed != null) {
             throw failed.cause();
         }
-        return refused.get() == 0 ? 0 : 1;
+        return rejected.get() == 0 ? 0 : 1;
     }
 
     /** Lines are read in order, so that of several bad ones the first is named. */
@@ -153,10 +153,10 @@ final class ImportCommand implements Subcommand {
             try {
                 return records.next();
             } catch (ProblemException e) {
-                if (!mayGoOn) {
+                if (!mayContinue) {
                     throw e;
                 }
-                refused(place, e, "; skipped to the end of line " + records.passOver());
+                rejected(place, e, "; skipped to the end of line " + records.passOver());
             }
         }
     }
@@ -168,13 +168,13 @@ final class ImportCommand implements Subcommand {
             ImportedLine line = ImportedLine.read(found.json(), found.line(), keyField);
             writers.execute(line, written -> store(target, line, place, written));
         } catch (ProblemException e) {
-            refused(place, e, "");
+            rejected(place, e, "");
         }
     }
 
-    private void refused(long place, ProblemException problem, String besides) {
-        if (mayGoOn && problem.isRefusal()) {
-            refused.incrementAndGet();
+    private void rejected(long place, ProblemException problem, String besides) {
+        if (mayContinue && problem.isRejection()) {
+            rejected.incrementAndGet();
             System.err.println("refused " + problem.getMessage() + besides);
         } else {
             failed(place, problem);
@@ -206,7 +206,7 @@ final class ImportCommand implements Subcommand {
                 }
             }
         } catch (ProblemException e) {
-            refused(place, e.in(line.number()), "");
+            rejected(place, e.in(line.number()), "");
         } catch (UnreachableException e) {
             failed(
                     place,
@@ -231,7 +231,7 @@ final class ImportCommand implements Subcommand {
                 + " stored, "
                 + unchanged.get()
                 + " unchanged"
-                + (refused.get() == 0 ? "" : ", " + refused.get() + " refused");
+                + (rejected.get() == 0 ? "" : ", " + rejected.get() + " refused");
     }
 
     private InputStream open() throws IOException {

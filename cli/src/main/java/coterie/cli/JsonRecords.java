@@ -69,7 +69,7 @@ final class JsonRecords implements Records {
         FileText.Place place = text.place();
         if (first == '{') {
             int length = length(place);
-            refuseWhatFollows(length, place);
+            rejectWhatFollows(length, place);
             return new Found(place.line(), text.take(length));
         }
         if (first >= 0) {
@@ -117,7 +117,7 @@ final class JsonRecords implements Records {
      * An object with more behind it on its line than further objects is a damaged line, of which
      * nobody knows what it was.
      */
-    private void refuseWhatFollows(int length, FileText.Place begin) throws IOException {
+    private void rejectWhatFollows(int length, FileText.Place begin) throws IOException {
         int end = separators(text, length, false);
         int next = text.peek(end);
         boolean isRight =

@@ -19,7 +19,7 @@ final class LineWriters implements AutoCloseable {
     private static final int WRITERS = 16;
 
     /** Lines that have been read and not been stored. */
-    private static final int MOST_LINES = 2 * WRITERS;
+    private static final int MAX_LINES = 2 * WRITERS;
 
     /**
      * The part of the memory that they may take together: each is there several times, as a line,
@@ -28,17 +28,17 @@ final class LineWriters implements AutoCloseable {
     private static final int PART_OF_MEMORY = 8;
 
     /** With more in flight, a large heap would overload the nodes. */
-    private static final int MOST_BYTES = 32 << 20;
+    private static final int MAX_BYTES = 32 << 20;
 
     /**
      * The keys whose last context a writer remembers. By the time that so many others have been
      * written, a write has come to all replicas that can be reached.
      */
-    private static final int MOST_CONTEXTS = 256;
+    private static final int MAX_CONTEXTS = 256;
 
     private final long lineBytes =
-            Math.min(Runtime.getRuntime().maxMemory() / PART_OF_MEMORY, MOST_BYTES) / MOST_LINES;
-    private final Semaphore room = new Semaphore(MOST_LINES);
+            Math.min(Runtime.getRuntime().maxMemory() / PART_OF_MEMORY, MAX_BYTES) / MAX_LINES;
+    private final Semaphore room = new Semaphore(MAX_LINES);
     private final List<Writer> writers =
             Stream.generate(() -> new Writer(Executors.newSingleThreadExecutor(), contexts()))
                     .limit(WRITERS)
@@ -57,7 +57,7 @@ final class LineWriters implements AutoCloseable {
 
             @Override
             protected boolean removeEldestEntry(Map.Entry<String, String> eldest) {
-                return size() > MOST_CONTEXTS;
+                return size() > MAX_CONTEXTS;
             }
         };
     }
@@ -70,7 +70,7 @@ final class LineWriters implements AutoCloseable {
      */
     void execute(ImportedLine line, Consumer<Map<String, String>> store)
             throws InterruptedException {
-        int places = Math.clamp(1 + line.sizeBytes() / lineBytes, 1, MOST_LINES);
+        int places = Math.clamp(1 + line.sizeBytes() / lineBytes, 1, MAX_LINES);
         room.acquire(places);
         Writer writer = writers.get(Math.floorMod(line.keyHash(), WRITERS));
         writer.thread()
@@ -81,7 +81,7 @@ final class LineWriters implements AutoCloseable {
                         room.release(places);
                     }
                 });
-        if (places == MOST_LINES) {
+        if (places == MAX_LINES) {
             room.acquire(places);
             room.release(places);
         }

@@ -45,7 +45,7 @@ final class LockCommand implements Subcommand {
             names = "--wait",
             paramLabel = "TIME",
             description = "how long to wait if the lock is held (default: do not wait)")
-    private String patience = "0s";
+    private String timeout = "0s";
 
     @Option(
             names = "--owner",
@@ -71,7 +71,7 @@ final class LockCommand implements Subcommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         time("--ttl", ttl);
-        Duration wait = time("--wait", patience);
+        Duration wait = time("--wait", timeout);
         ApiClient api = client.client();
         // Both are prepared first, so that they use up none of the lock's time.
         try (Watchdog watchdog = Watchdog.start();

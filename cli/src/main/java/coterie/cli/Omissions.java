@@ -46,8 +46,8 @@ final class Omissions {
     private final Path file;
     private final Set<String> unsaved = new LinkedHashSet<>();
 
-    Omissions(Path folder) {
-        file = folder.resolve("omitted.txt");
+    Omissions(Path directory) {
+        file = directory.resolve("omitted.txt");
     }
 
     void add(Kind kind, Object what) {

@@ -39,7 +39,7 @@ final class ProblemException extends RuntimeException {
     }
 
     /** Whether it is what was asked that is wrong, and other requests may fare better. */
-    boolean isRefusal() {
+    boolean isRejection() {
         return status < 500 && status != OVERLOADED;
     }
 

@@ -55,7 +55,7 @@ final class RecoverCommand implements Subcommand {
             paramLabel = "DIR",
             required = true,
             description = "the data directory of a stopped surviving node; may be repeated")
-    private final List<Path> folders = new ArrayList<>();
+    private final List<Path> directories = new ArrayList<>();
 
     @Option(
             names = "--with",
@@ -79,7 +79,7 @@ final class RecoverCommand implements Subcommand {
 
     @Override
     public Integer call() throws StartException, IOException {
-        if (export != null && (confirm != null || !files.isEmpty() || folders.size() != 1)) {
+        if (export != null && (confirm != null || !files.isEmpty() || directories.size() != 1)) {
             throw wrong("--export requires exactly one --data and no other option");
         }
         StandardStream.requireOneReader(command.commandLine());
@@ -101,7 +101,8 @@ final class RecoverCommand implements Subcommand {
      */
     private int recover(List<Path> with, @Nullable Path printed)
             throws StartException, IOException {
-        try (ClusterRecovery recovery = ClusterRecovery.open(folders, with, new SecureRandom());
+        try (ClusterRecovery recovery =
+                        ClusterRecovery.open(directories, with, new SecureRandom());
                 Console console = new Console()) {
             if (printed != null) {
                 recovery.export(printed);

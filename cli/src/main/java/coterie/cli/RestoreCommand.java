@@ -114,7 +114,8 @@ final class RestoreCommand implements Subcommand {
             horizons.put(member.getKey(), horizon.as(BackupSource.Horizon.class));
         }
         for (ClusterDocument.Member member : any.status().members()) {
-            // Only its absence keeps the others from forgetting more deletions before the folder is
+            // Only its absence keeps the others from forgetting more deletions before the directory
+            // is
             // used.
             if (member.id().equals(node) && member.reachable()) {
                 throw new IOException(

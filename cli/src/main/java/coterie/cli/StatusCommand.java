@@ -67,7 +67,7 @@ final class StatusCommand extends DocumentCommand<ClusterDocument> {
         return member.voter() ? "yes" : "no";
     }
 
-    /** What is under way, and what a change has left to do. */
+    /** What is in progress, and what a change has left to do. */
     private static List<String> change(ClusterDocument cluster) {
         List<String> lines = new ArrayList<>();
         if (cluster.change() != null) {

@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
         mixinStandardHelpOptions = true)
 final class TopCommand implements Subcommand {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(3);
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
     private static final String OPERATIONS = "coterie_operation_duration_seconds_count";
 
     @Mixin private final ClientOptions client = new ClientOptions();
@@ -45,7 +45,7 @@ final class TopCommand implements Subcommand {
 
     @Override
     public Integer call() throws InterruptedException {
-        ApiClient any = new ApiClient(client.builder().patience(PATIENCE).build());
+        ApiClient any = new ApiClient(client.builder().patience(TIMEOUT).build());
         SortedMap<String, String> members = any.members();
         Map<String, Scrape> before = scrape(any, members);
         for (long shown = 0; shown < count; shown++) {

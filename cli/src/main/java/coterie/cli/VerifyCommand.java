@@ -22,7 +22,7 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true)
 final class VerifyCommand implements Subcommand {
 
-    private static final int MOST_RATE = 500;
+    private static final int MAX_RATE = 500;
 
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it
@@ -49,7 +49,7 @@ final class VerifyCommand implements Subcommand {
             paramLabel = "N",
             description =
                     "steps per second, of one or two requests each: 1 to "
-                            + MOST_RATE
+                            + MAX_RATE
                             + " (default: 100)")
     private int rate = 100;
 
@@ -64,9 +64,9 @@ final class VerifyCommand implements Subcommand {
 
     @Override
     public Integer call() {
-        if (rate < 1 || rate > MOST_RATE) {
+        if (rate < 1 || rate > MAX_RATE) {
             throw new ParameterException(
-                    command.commandLine(), "--rate '" + rate + "' is not from 1 to " + MOST_RATE);
+                    command.commandLine(), "--rate '" + rate + "' is not from 1 to " + MAX_RATE);
         }
         ApiClient any = client.client();
         if (!any.properties(bucket).path("conflict").asText().equals("siblings")) {

@@ -180,7 +180,7 @@ public final class Canary {
         } else if (!failure.mayHaveApplied()) {
             findings.checked(
                     Promise.LINEARIZABLE,
-                    failure.status() == 412 ? chain.lost(link) : chain.refused(link));
+                    failure.status() == 412 ? chain.lost(link) : chain.rejected(link));
         }
     }
 
@@ -188,8 +188,8 @@ public final class Canary {
      * Reads every key once more, waiting so long for hints and absent replicas. The keys are
      * deleted if all is well.
      */
-    public Findings conclude(Duration patience) {
-        long deadline = System.nanoTime() + patience.toNanos();
+    public Findings conclude(Duration timeout) {
+        long deadline = System.nanoTime() + timeout.toNanos();
         Coterie ofAll = client.with("Coterie-Quorum", "strict").with("Coterie-R", "all");
         List<String> keys =
                 Stream.concat(acknowledged.keySet().stream(), strictKeys.stream().map(Chain::key))

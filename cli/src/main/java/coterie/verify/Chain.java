@@ -83,7 +83,7 @@ final class Chain {
     }
 
     /** The cluster says that the write has not taken effect, and never will. */
-    synchronized @Nullable String refused(Link link) {
+    synchronized @Nullable String rejected(Link link) {
         possible.remove(link);
         triesByPlace.merge(link.place(), -1, Integer::sum);
         return link.equals(certain.get(link.place()))
@@ -93,7 +93,7 @@ final class Chain {
 
     /** The same, since another write has taken the place. */
     synchronized @Nullable String lost(Link link) {
-        String breach = refused(link);
+        String breach = rejected(link);
         known = Math.max(known, link.place());
         return triesByPlace.getOrDefault(link.place(), 0) == 0
                 ? key + " rejected " + link + ", although no other write can have its position"

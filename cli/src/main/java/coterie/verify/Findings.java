@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public final class Findings {
 
     /** Of each promise so many breaches are told. */
-    private static final int MOST_TOLD = 10;
+    private static final int MAX_TOLD = 10;
 
     /** A consistency guarantee of the cluster. */
     public enum Promise {
@@ -50,7 +50,7 @@ public final class Findings {
         checks.merge(promise, 1L, Long::sum);
         if (breach != null) {
             List<String> told = breaches.computeIfAbsent(promise, _ -> new ArrayList<>());
-            if (told.size() < MOST_TOLD) {
+            if (told.size() < MAX_TOLD) {
                 told.add(breach);
             }
         }

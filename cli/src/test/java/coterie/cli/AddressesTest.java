@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** IPv6 addresses in all their forms, wherever one is taken or shown. */
 class AddressesTest {
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     private static String loopback() throws IOException {
         NetworkInterface loopback = NetworkInterface.getByInetAddress(InetAddress.ofLiteral("::1"));
@@ -37,7 +37,7 @@ class AddressesTest {
         SettingSources sources =
                 new SettingSources()
                         .flag(Setting.ID, "n1")
-                        .flag(Setting.DATA, folder.toString())
+                        .flag(Setting.DATA, directory.toString())
                         .flag(Setting.HTTP, "[::]:" + http)
                         .flag(Setting.CLUSTER, "n1=" + peer);
         ProcessShare host =

@@ -19,7 +19,7 @@ class AgreementProcessesTest {
 
     private static final String PATH = "/v1/buckets/carts";
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     private static ApiClient.Answer set(ProcessCluster cluster, int node, int n, int millis) {
         byte[] body = ("{\"n\":" + n + ",\"w\":1}").getBytes(StandardCharsets.UTF_8);
@@ -35,7 +35,7 @@ class AgreementProcessesTest {
 
     @Test
     void aBucketsPropertiesHoldAtAllNodesAndOutliveTheirDeathAndWaitForAMajority() {
-        try (ProcessCluster cluster = new ProcessCluster(folder, 3).startAll()) {
+        try (ProcessCluster cluster = new ProcessCluster(directory, 3).startAll()) {
             assertThat(set(cluster, 0, 2, 60_000).status()).isEqualTo(200);
             awaitN(cluster, 2, 2);
             await("its own address for clients is agreed on", () -> saysWhoAgrees(cluster));
@@ -50,9 +50,9 @@ class AgreementProcessesTest {
             awaitN(cluster, 0, 3);
             cluster.kill(1);
             cluster.kill(2);
-            ApiClient.Answer refused = set(cluster, 0, 1, 1_000);
-            assertThat(refused.status()).isEqualTo(503);
-            assertThat(new String(refused.body(), StandardCharsets.UTF_8))
+            ApiClient.Answer rejected = set(cluster, 0, 1, 1_000);
+            assertThat(rejected.status()).isEqualTo(503);
+            assertThat(new String(rejected.body(), StandardCharsets.UTF_8))
                     .contains("quorum-not-met", "outcome");
             byte[] value = "x".getBytes(StandardCharsets.UTF_8);
             assertThat(cluster.client(0).request("PUT", "/v1/kv/carts/k", Map.of(), value).status())

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  */
 final class ArchivedClasses {
 
-    private static final Path FOLDER = Path.of("target", "archived-classes").toAbsolutePath();
+    private static final Path DIRECTORY = Path.of("target", "archived-classes").toAbsolutePath();
 
     private static final List<Path> ENTRIES =
             Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, 0))
@@ -37,7 +37,7 @@ final class ArchivedClasses {
                     .collect(Collectors.joining(File.pathSeparator));
 
     /** A JVM with another class path or collector ignores it. */
-    static final Path ARCHIVE = FOLDER.resolve("classes.jsa");
+    static final Path ARCHIVE = DIRECTORY.resolve("classes.jsa");
 
     static {
         try {
@@ -73,13 +73,15 @@ final class ArchivedClasses {
 
     /** Directories are packed, because the JVM archives only classes that come from jars. */
     private static Path jar(Path entry) {
-        return Files.isDirectory(entry) ? FOLDER.resolve(ENTRIES.indexOf(entry) + ".jar") : entry;
+        return Files.isDirectory(entry)
+                ? DIRECTORY.resolve(ENTRIES.indexOf(entry) + ".jar")
+                : entry;
     }
 
     /** All JVMs that run tests share one archive: the first creates it, and the others wait. */
     private static void createIfOutdated() throws IOException {
-        Path stamp = Files.createDirectories(FOLDER).resolve("stamp");
-        try (FileChannel lockFile = FileChannel.open(FOLDER.resolve("lock"), CREATE, WRITE);
+        Path stamp = Files.createDirectories(DIRECTORY).resolve("stamp");
+        try (FileChannel lockFile = FileChannel.open(DIRECTORY.resolve("lock"), CREATE, WRITE);
                 FileLock _ = lockFile.lock()) {
             String current = CLASS_PATH + "\n" + Runtime.version() + "\n" + lastModifiedMillis();
             if (!Files.exists(stamp) || !Files.readString(stamp).equals(current)) {
@@ -111,12 +113,12 @@ final class ArchivedClasses {
     }
 
     private static void train() throws IOException {
-        Path log = FOLDER.resolve("training.log");
+        Path log = DIRECTORY.resolve("training.log");
         List<String> command = new ArrayList<>(java("-XX:ArchiveClassesAtExit=" + ARCHIVE));
         String port = NodeUnderTest.freePorts(3).getFirst().toString();
         command.addAll(List.of("coterie.cli.Main", "dev", "--http-port", port));
         Files.deleteIfExists(ARCHIVE);
-        Path typed = Files.writeString(FOLDER.resolve("typed.txt"), "status\nquit\n");
+        Path typed = Files.writeString(DIRECTORY.resolve("typed.txt"), "status\nquit\n");
         Process training =
                 new ProcessBuilder(command)
                         .redirectInput(typed.toFile())

@@ -36,7 +36,7 @@ class BackupTest {
 
     private static final int KEYS = 60;
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     private static Bucket<String> values(Coterie client) {
         return client.with("Coterie-W", "all").bucket("b", Codec.TEXT, String::concat);
@@ -70,14 +70,14 @@ class BackupTest {
     }
 
     private Path backUp(ClusterHere cluster, int node) {
-        Path file = folder.resolve(node + ".zip");
+        Path file = directory.resolve(node + ".zip");
         cluster.run(node, "backup", file).printed();
         return file;
     }
 
     private void lose(ClusterHere cluster) throws IOException {
         cluster.kill(2);
-        Files.move(folder.resolve("n3"), folder.resolve("lost"));
+        Files.move(directory.resolve("n3"), directory.resolve("lost"));
         await(
                 "n3 is out of reach",
                 () ->
@@ -93,21 +93,30 @@ class BackupTest {
 
     @Test
     void aNodeComesBackFromABackupUnderLoadAndBreaksNoPromise() throws Exception {
-        try (ClusterHere cluster = new ClusterHere(folder, 3, quick()).withOwnId()) {
+        try (ClusterHere cluster = new ClusterHere(directory, 3, quick()).withOwnId()) {
             fill(cluster.client());
             Canary canary = new Canary(cluster.client(), "canary", true);
             try (Load load = new Load(canary)) {
-                load.goOn();
+                load.proceed();
                 Path file = backUp(cluster, 2);
-                assertThat(cluster.run(0, "restore", file, "--data", folder.resolve("early")).err())
+                assertThat(
+                                cluster.run(
+                                                0,
+                                                "restore",
+                                                file,
+                                                "--data",
+                                                directory.resolve("early"))
+                                        .err())
                         .contains("n3 is running");
-                load.goOn();
+                load.proceed();
                 lose(cluster);
-                assertThat(cluster.run(0, "restore", file, "--data", folder.resolve("lost")).err())
+                assertThat(
+                                cluster.run(0, "restore", file, "--data", directory.resolve("lost"))
+                                        .err())
                         .contains("not empty");
-                cluster.run(0, "restore", file, "--data", folder.resolve("n3")).printed();
+                cluster.run(0, "restore", file, "--data", directory.resolve("n3")).printed();
                 cluster.start(2);
-                load.goOn();
+                load.proceed();
                 load.assertGood();
             }
             await(
@@ -125,14 +134,14 @@ class BackupTest {
     }
 
     @Test
-    void aBackupFromBeforeAForgottenDeletionIsRefused() throws Exception {
+    void aBackupFromBeforeAForgottenDeletionIsRejected() throws Exception {
         SettingSources forgetful =
                 quick().flag(Setting.HINTS_MAX_AGE, "1s")
                         .flag(Setting.TOMBSTONES_MIN_AGE, "1100ms")
                         .flag(Setting.ANTI_ENTROPY_INTERVAL, "1s");
-        try (ClusterHere cluster = new ClusterHere(folder, 3, forgetful).withOwnId()) {
+        try (ClusterHere cluster = new ClusterHere(directory, 3, forgetful).withOwnId()) {
             Versioned<String> written = values(cluster.client()).add("k", "v").join();
-            Path before = Files.move(backUp(cluster, 2), folder.resolve("before.zip"));
+            Path before = Files.move(backUp(cluster, 2), directory.resolve("before.zip"));
             values(cluster.client()).delete(written).join();
             await(
                     "the deletion is forgotten",
@@ -154,12 +163,12 @@ class BackupTest {
             await(
                     "it is judged",
                     () ->
-                            !cluster.run(0, "restore", before, "--data", folder.resolve("n3"))
+                            !cluster.run(0, "restore", before, "--data", directory.resolve("n3"))
                                     .err()
                                     .contains("n3 is running"));
-            assertThat(cluster.run(0, "restore", before, "--data", folder.resolve("n3")).err())
+            assertThat(cluster.run(0, "restore", before, "--data", directory.resolve("n3")).err())
                     .contains("values would reappear");
-            cluster.run(0, "restore", after, "--data", folder.resolve("n3")).printed();
+            cluster.run(0, "restore", after, "--data", directory.resolve("n3")).printed();
         }
     }
 
@@ -168,7 +177,7 @@ class BackupTest {
     void aWholeClusterComesBackElsewhereUnderANewIdFromSoManyBackups(int count) throws Exception {
         List<String> files = new ArrayList<>();
         JsonNode id;
-        try (ClusterHere cluster = new ClusterHere(folder, 3, quick()).withOwnId()) {
+        try (ClusterHere cluster = new ClusterHere(directory, 3, quick()).withOwnId()) {
             fill(cluster.client());
             id = cluster.api(0).document("/v1/cluster").path("cluster");
             for (int node = 0; node < count; node++) {
@@ -179,14 +188,14 @@ class BackupTest {
             Collections.rotate(files, 1);
             restoreWhole(node, files).printed();
         }
-        try (ClaimedFolder old = ClaimedFolder.claim(folder.resolve("n1"));
-                ClaimedFolder anew = ClaimedFolder.claim(folder.resolve("anew/n1"))) {
-            assertThat(anew.cluster())
+        try (ClaimedFolder old = ClaimedFolder.claim(directory.resolve("n1"));
+                ClaimedFolder fromScratch = ClaimedFolder.claim(directory.resolve("anew/n1"))) {
+            assertThat(fromScratch.cluster())
                     .as("by which no founder of the old list is let in")
                     .isNotEqualTo(old.cluster());
         }
 
-        try (ClusterHere cluster = new ClusterHere(folder.resolve("anew"), 3, quick())) {
+        try (ClusterHere cluster = new ClusterHere(directory.resolve("anew"), 3, quick())) {
             assertFilled(cluster);
             assertThat(cluster.api(0).document("/v1/cluster").path("cluster")).isNotEqualTo(id);
         }
@@ -199,37 +208,38 @@ class BackupTest {
                                         "restore",
                                         "--whole-cluster",
                                         "--id=" + node,
-                                        "--data=" + folder.resolve("anew").resolve(node)),
+                                        "--data=" + directory.resolve("anew").resolve(node)),
                                 files.stream())
                         .toArray(String[]::new));
     }
 
     @Test
-    void aDamagedBackupLeavesNoFolderAndAFailedOneNoFile() throws Exception {
-        try (ClusterHere cluster = new ClusterHere(folder, 1, quick()).withOwnId()) {
+    void aDamagedBackupLeavesNoDirectoryAndAFailedOneNoFile() throws Exception {
+        try (ClusterHere cluster = new ClusterHere(directory, 1, quick()).withOwnId()) {
             fill(cluster.client());
             Path file = backUp(cluster, 0);
             byte[] whole = Files.readAllBytes(file);
             cluster.kill(0);
             assertThat(cluster.run(0, "backup", file).status()).isEqualTo(1);
             assertThat(file).hasBinaryContent(whole);
-            assertThat(folder).isDirectoryNotContaining("glob:**.part");
+            assertThat(directory).isDirectoryNotContaining("glob:**.part");
 
             byte[] flipped = whole.clone();
             flipped[whole.length - 500] ^= 1;
             for (byte[] damaged : List.of(flipped, Arrays.copyOf(whole, whole.length - 30))) {
                 assertThat(restoreWhole("n1", List.of(Files.write(file, damaged).toString())).err())
                         .contains("is not a complete backup");
-                assertThat(folder.resolve("anew")).doesNotExist();
+                assertThat(directory.resolve("anew")).doesNotExist();
             }
         }
     }
 
     @Test
     void aWholeClusterIsExportedAndImportedThoughBothAreBrokenOff() throws Exception {
-        Path dump = folder.resolve("dump");
-        try (ClusterHere from = new ClusterHere(folder, 3, quick()).withOwnId();
-                ClusterHere to = new ClusterHere(folder.resolve("other"), 1, quick()).withOwnId()) {
+        Path dump = directory.resolve("dump");
+        try (ClusterHere from = new ClusterHere(directory, 3, quick()).withOwnId();
+                ClusterHere to =
+                        new ClusterHere(directory.resolve("other"), 1, quick()).withOwnId()) {
             fill(from.client());
             assertThat(from.run(0, "export-all", dump).err()).contains("[2/2] strong b");
             ClusterExport export = Objects.requireNonNull(ClusterExport.in(dump));
@@ -256,8 +266,8 @@ class BackupTest {
 
     @Test
     void anExportHasKeysOfASingleCopyAndNamesAnIndexThatIsNotItsOwn() throws Exception {
-        Path dump = folder.resolve("dump");
-        try (ClusterHere cluster = new ClusterHere(folder, 3, quick()).withOwnId()) {
+        Path dump = directory.resolve("dump");
+        try (ClusterHere cluster = new ClusterHere(directory, 3, quick()).withOwnId()) {
             Bucket<String> single = values(cluster.client().with("Coterie-N", "1"));
             IntStream.range(0, KEYS).forEach(i -> single.add("k" + i, "v").join());
 
@@ -272,10 +282,10 @@ class BackupTest {
     }
 
     @Test
-    void backupsThatDoNotBelongThereAreRefused() throws Exception {
-        try (ClusterHere cluster = new ClusterHere(folder, 3, quick()).withOwnId();
+    void backupsThatDoNotBelongThereAreRejected() throws Exception {
+        try (ClusterHere cluster = new ClusterHere(directory, 3, quick()).withOwnId();
                 ClusterHere other =
-                        new ClusterHere(folder.resolve("other"), 1, quick()).withOwnId()) {
+                        new ClusterHere(directory.resolve("other"), 1, quick()).withOwnId()) {
             String own = backUp(cluster, 2).toString();
             String foreign = backUp(other, 0).toString();
             assertThat(restoreWhole("n3", List.of(own, own)).err()).contains("of the same node");
@@ -283,13 +293,15 @@ class BackupTest {
                     .contains("different clusters or rings");
             lose(cluster);
             String token = cluster.run(0, "token", "create", "root", "--role=admin").printed();
-            String root = "--token-file=" + Files.writeString(folder.resolve("token"), token);
+            String root = "--token-file=" + Files.writeString(directory.resolve("token"), token);
 
-            assertThat(cluster.run(0, "restore", own, "--data", folder.resolve("n3"), root).err())
+            assertThat(
+                            cluster.run(0, "restore", own, "--data", directory.resolve("n3"), root)
+                                    .err())
                     .contains("predates the first access token");
-            assertThat(other.run(0, "restore", own, "--data", folder.resolve("n3")).err())
+            assertThat(other.run(0, "restore", own, "--data", directory.resolve("n3")).err())
                     .contains("another cluster");
-            assertThat(folder.resolve("n3")).doesNotExist();
+            assertThat(directory.resolve("n3")).doesNotExist();
         }
     }
 }

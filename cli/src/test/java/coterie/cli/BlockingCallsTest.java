@@ -29,7 +29,7 @@ class BlockingCallsTest {
 
     private static final String LONG_KEY = "k".repeat(400);
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     private final List<Process> nodes = new ArrayList<>();
 
@@ -42,14 +42,14 @@ class BlockingCallsTest {
 
     @Test
     void noEventLoopSyncsAFile() throws Exception {
-        Path events = folder.resolve("events.jfr");
+        Path events = directory.resolve("events.jfr");
         try (Recording recording = new Recording()) {
             recording.enable("jdk.FileForce").withoutThreshold();
             recording.start();
             try (ClusterHere cluster =
-                    new ClusterHere(folder, 1, new SettingSources()).withOwnId()) {
+                    new ClusterHere(directory, 1, new SettingSources()).withOwnId()) {
                 cluster.run(0, "put", "b", "k", "v").printed();
-                assertThat(Files.readString(folder.resolve("n1/coterie.folder")))
+                assertThat(Files.readString(directory.resolve("n1/coterie.folder")))
                         .containsPattern("format [34]");
             }
             recording.dump(events);
@@ -57,7 +57,7 @@ class BlockingCallsTest {
 
         assertThat(RecordingFile.readAllEvents(events))
                 .filteredOn(event ->
-                        String.valueOf(event.getString("path")).startsWith(folder.toString()))
+                        String.valueOf(event.getString("path")).startsWith(directory.toString()))
                 .extracting(event -> event.getThread().getJavaName())
                 .isNotEmpty()
                 .noneMatch(thread -> thread.contains("eventloop"));
@@ -96,7 +96,7 @@ class BlockingCallsTest {
                         "coterie.cli.Main",
                         "serve",
                         "--id=n1",
-                        "--data=" + folder.resolve("n1"),
+                        "--data=" + directory.resolve("n1"),
                         "--http=127.0.0.1:0",
                         "--cluster=n1=127.0.0.1:" + NodeUnderTest.freePorts(1).getFirst(),
                         "--log.level=debug"));

@@ -25,10 +25,10 @@ class BrokenImportTest {
     private static final InetSocketAddress ANY_PORT =
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     private Path file() throws IOException {
-        return Files.writeString(folder.resolve("lines"), "{\"id\":1}\n".repeat(3));
+        return Files.writeString(directory.resolve("lines"), "{\"id\":1}\n".repeat(3));
     }
 
     private static String[] importOf(Path file, int port) {
@@ -79,7 +79,7 @@ class BrokenImportTest {
                     }
                 });
         try (NodeUnderTest process =
-                NodeUnderTest.start(folder, importOf(file(), node.getAddress().getPort()))) {
+                NodeUnderTest.start(directory, importOf(file(), node.getAddress().getPort()))) {
             asked.await();
             process.terminate();
             assertThat(process.exitStatus()).isEqualTo(128 + 15);

@@ -34,7 +34,7 @@ final class Browser implements AutoCloseable {
     private static final Path ROOT =
             Path.of(Objects.requireNonNull(System.getProperty("coterie.root")));
     private static final Path AXE = ROOT.resolve(".ci/console/node_modules/axe-core/axe.min.js");
-    private static final int MOST_TABS = 200;
+    private static final int MAX_TABS = 200;
     private static final int WIDE = 1_280;
     private static final int PHONE = 360;
 
@@ -89,7 +89,7 @@ final class Browser implements AutoCloseable {
         Optional<File> found =
                 Pattern.compile(File.pathSeparator)
                         .splitAsStream(Objects.requireNonNull(System.getenv("PATH")))
-                        .map(folder -> new File(folder, program))
+                        .map(directory -> new File(directory, program))
                         .filter(File::canExecute)
                         .findFirst();
         assumeTrue(found.isPresent() || System.getenv("CI") != null, program + " is not installed");
@@ -100,7 +100,7 @@ final class Browser implements AutoCloseable {
         hands = given;
     }
 
-    /** Loads a page anew. */
+    /** Loads a page again. */
     void open(String url) {
         driver.get("about:blank");
         driver.get(url);
@@ -122,7 +122,7 @@ final class Browser implements AutoCloseable {
 
     private void tabTo(WebElement control) {
         for (int tabs = 0; !control.equals(driver.switchTo().activeElement()); tabs++) {
-            assertThat(tabs).as("tabs to reach a control").isLessThan(MOST_TABS);
+            assertThat(tabs).as("tabs to reach a control").isLessThan(MAX_TABS);
             keys(Keys.TAB);
         }
     }

@@ -35,11 +35,11 @@ class CertificateFormsTest {
             }
             """;
 
-    @TempDir private Path folder;
+    @TempDir private Path dir;
 
     private Process shell(String script) throws IOException {
         return new ProcessBuilder("/bin/sh", "-ec", ISSUE + script)
-                .directory(folder.toFile())
+                .directory(dir.toFile())
                 .redirectErrorStream(true)
                 .start();
     }
@@ -66,7 +66,7 @@ class CertificateFormsTest {
 
     private Path settings(String more) throws IOException {
         String yaml = "tls:\n  ca: @ca.pem\n  cert: @n1.pem\n  key: @n1.key\n" + more;
-        return Files.writeString(folder.resolve("tls.yaml"), yaml.replace("@", folder + "/"));
+        return Files.writeString(dir.resolve("tls.yaml"), yaml.replace("@", dir + "/"));
     }
 
     private Ended check(String more) throws IOException {
@@ -132,8 +132,8 @@ class CertificateFormsTest {
         SettingSources sources =
                 new SettingSources()
                         .file(settings("  http-cert: @both.pem\n  http-key: @both.pem"));
-        try (ClusterHere cluster = new ClusterHere(folder, 2, sources)) {
-            String ca = "--ca=" + folder + "/";
+        try (ClusterHere cluster = new ClusterHere(dir, 2, sources)) {
+            String ca = "--ca=" + dir + "/";
             cluster.run(0, "put", "b", "k", "v", "--w=all", "--quorum=strict", ca + "public.pem")
                     .printed();
             assertThat(cluster.run(1, "get", "b", "k", ca + "ca.pem").status()).isEqualTo(1);

@@ -26,7 +26,7 @@ class ChangeCommandsTest {
             "estimatedBytes":3145728,"moves":[{"partition":3,"from":"n2","to":"n4"}]}\
             """;
 
-    private static final String UNDER_WAY =
+    private static final String IN_PROGRESS =
             """
             {"epoch":8,"members":[{"id":"n1"},{"id":"n2"}],"change":{"kind":"leave","member":"n2",\
             "step":"begin","cancelled":%s,"progress":{"copiesTotal":40,"copiesLeft":%d}}}\
@@ -61,15 +61,15 @@ class ChangeCommandsTest {
         if (!isRead) {
             requests.add(exchange.getRequestMethod() + " " + target + " " + body);
         }
-        boolean refused = target.contains("n9");
+        boolean rejected = target.contains("n9");
         String answer =
                 isRead
                         ? clusters.size() > 1 ? clusters.removeFirst() : clusters.getFirst()
-                        : refused
+                        : rejected
                                 ? "{\"type\":\"urn:coterie:problem:not-found\",\"detail\":\"n9 is none\"}"
                                 : PLAN;
         byte[] bytes = answer.getBytes(StandardCharsets.UTF_8);
-        exchange.sendResponseHeaders(refused ? 404 : isRead ? 200 : 202, bytes.length);
+        exchange.sendResponseHeaders(rejected ? 404 : isRead ? 200 : 202, bytes.length);
         exchange.getResponseBody().write(bytes);
         exchange.close();
     }
@@ -115,8 +115,8 @@ class ChangeCommandsTest {
 
     @Test
     void aChangeIsFollowedToItsEnd() {
-        clusters.add(String.format(Locale.ROOT, UNDER_WAY, "false", 40));
-        clusters.add(String.format(Locale.ROOT, UNDER_WAY, "false", 20));
+        clusters.add(String.format(Locale.ROOT, IN_PROGRESS, "false", 40));
+        clusters.add(String.format(Locale.ROOT, IN_PROGRESS, "false", 20));
         clusters.add("{\"epoch\":10,\"members\":[{\"id\":\"n1\"}],\"change\":null}");
         Ended ended = run("leave", "n2", "--wait");
         assertThat(ended.status()).isZero();
@@ -131,7 +131,7 @@ class ChangeCommandsTest {
 
     @Test
     void aChangeThatIsUndoneMeanwhileFails() {
-        clusters.add(String.format(Locale.ROOT, UNDER_WAY, "true", 40));
+        clusters.add(String.format(Locale.ROOT, IN_PROGRESS, "true", 40));
         clusters.add(
                 "{\"epoch\":10,\"members\":[{\"id\":\"n1\"},{\"id\":\"n2\"}],\"change\":null}");
         Ended ended = run("leave", "n2", "--wait");

@@ -23,7 +23,7 @@ class ChangesEndToEndTest {
 
     private static final int KEYS = 50;
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     private static void readAll(ApiClient client) {
         Map<String, String> strict = Map.of("Coterie-R", "2", "Coterie-Quorum", "strict");
@@ -37,7 +37,7 @@ class ChangesEndToEndTest {
     void membersAreWeighedLeaveAndAreRemovedWhileEveryValueStays() throws Exception {
         ProcessShare host = new ProcessShare(1, "test", Throwable::printStackTrace);
         int port = NodeUnderTest.freePorts(5).getFirst();
-        LocalCluster cluster = new LocalCluster(5, port, folder, Settings.defaults(), host);
+        LocalCluster cluster = new LocalCluster(5, port, directory, Settings.defaults(), host);
         cluster.start();
         try {
             String url = cluster.urls().getFirst();

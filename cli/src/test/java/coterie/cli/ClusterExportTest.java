@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Whom {@code export-all} takes for a member of the cluster that it was given. */
 class ClusterExportTest {
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     private final List<HttpServer> nodes = new ArrayList<>();
 
@@ -59,12 +59,12 @@ class ClusterExportTest {
     }
 
     private Ended exportAll(String address) {
-        return Ended.of("export-all", folder.toString(), "--url", "http://" + address);
+        return Ended.of("export-all", directory.toString(), "--url", "http://" + address);
     }
 
     private void assertExportsUnderOwnId(String address) throws IOException {
         assertThat(exportAll(address).err()).contains("exported all");
-        assertThat(Objects.requireNonNull(ClusterExport.in(folder)).cluster()).isEqualTo("own");
+        assertThat(Objects.requireNonNull(ClusterExport.in(directory)).cluster()).isEqualTo("own");
     }
 
     @Test
@@ -89,6 +89,6 @@ class ClusterExportTest {
 
         assertThat(ended.status()).isEqualTo(1);
         assertThat(ended.err()).contains(stranger + " belongs to another cluster");
-        assertThat(folder).isEmptyDirectory();
+        assertThat(directory).isEmptyDirectory();
     }
 }

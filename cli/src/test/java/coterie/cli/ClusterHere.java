@@ -23,7 +23,7 @@ final class ClusterHere implements AutoCloseable {
     private final Queue<Throwable> broken = new ConcurrentLinkedQueue<>();
     private final LocalCluster cluster;
 
-    ClusterHere(Path folder, int nodes, SettingSources sources)
+    ClusterHere(Path directory, int nodes, SettingSources sources)
             throws StartException, InterruptedException {
         if (!sources.has(Setting.PARTITIONS)) {
             sources.flag(Setting.PARTITIONS, "8");
@@ -32,7 +32,7 @@ final class ClusterHere implements AutoCloseable {
                 new LocalCluster(
                         nodes,
                         NodeUnderTest.freePorts(nodes).getFirst(),
-                        folder,
+                        directory,
                         Settings.from(sources.flag(Setting.STORAGE_SHARDS, "2")),
                         new ProcessShare(1, "test", broken::add));
         cluster.start();
@@ -41,11 +41,11 @@ final class ClusterHere implements AutoCloseable {
     /** Founders take an id of their own a moment after they have met, one after the other. */
     ClusterHere withOwnId() {
         int partitions = api(0).document("/v1/cluster").path("partitions").intValue();
-        String founding = ClusterId.of(cluster.nodes(), partitions).value();
+        String initial = ClusterId.of(cluster.nodes(), partitions).value();
         for (String url : cluster.urls()) {
             ProcessCluster.await(
                     url + " knows the cluster's own id",
-                    () -> !new ApiClient(url).cluster().equals(founding));
+                    () -> !new ApiClient(url).cluster().equals(initial));
         }
         return this;
     }

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The commands, run against a cluster of three nodes in this process. */
 class CommandsTest {
 
-    @TempDir private static Path folder;
+    @TempDir private static Path directory;
 
     private static LocalCluster cluster;
 
@@ -40,7 +40,7 @@ class CommandsTest {
                 new LocalCluster(
                         3,
                         NodeUnderTest.freePorts(3).getFirst(),
-                        Files.createDirectory(folder.resolve("cluster")),
+                        Files.createDirectory(directory.resolve("cluster")),
                         Settings.defaults(),
                         host);
         cluster.start();
@@ -127,7 +127,7 @@ class CommandsTest {
     void exportAndImportRestoreEveryByteAndChangeNothingTheSecondTime() throws IOException {
         Path pretty =
                 Files.writeString(
-                        folder.resolve("pretty"),
+                        directory.resolve("pretty"),
                         " {\"n\": 12345678901234567890.10,\n \"x\": []}\n");
         run("put", "from", "pretty", "@" + pretty, "--json");
         run("put", "from", "plain", "{\"a\":1}", "--json");
@@ -136,7 +136,7 @@ class CommandsTest {
         run("put", "from", "siblings", "[2]", "--json");
         Ended exported = run("export", "from");
         assertThat(exported.out().lines()).hasSize(4);
-        Path file = Files.writeString(folder.resolve("export"), exported.out());
+        Path file = Files.writeString(directory.resolve("export"), exported.out());
 
         assertThat(run("import", "to", file.toString()).err())
                 .isEqualTo("imported 4: 4 stored, 0 unchanged\n");
@@ -153,7 +153,7 @@ class CommandsTest {
     void whereTheLastWriteWinsALineOfSiblingsIsImportedAsTheLastOne() throws IOException {
         run("put", "before", "s", "one");
         run("put", "before", "s", "two");
-        Path file = Files.writeString(folder.resolve("two"), run("export", "before").out());
+        Path file = Files.writeString(directory.resolve("two"), run("export", "before").out());
         byte[] properties = "{\"conflict\":\"last-write-wins\"}".getBytes(StandardCharsets.UTF_8);
         Map<String, String> json = Map.of("Content-Type", "application/json");
         assertThat(
@@ -172,7 +172,7 @@ class CommandsTest {
     @Test
     void anyObjectsAreImportedByAField() throws IOException {
         String lines = "{\"id\":\"a\",\"v\":1.50}\n\n{\"id\":7}\r\n";
-        Path file = Files.writeString(folder.resolve("objects"), lines);
+        Path file = Files.writeString(directory.resolve("objects"), lines);
         assertThat(run("import", "objects", file.toString(), "--key-field", "id").status())
                 .isZero();
         assertThat(run("get", "objects", "a").out()).isEqualTo("{\"id\":\"a\",\"v\":1.50}");
@@ -195,7 +195,8 @@ class CommandsTest {
         String good = lines.toString();
         Path file =
                 Files.writeString(
-                        folder.resolve("bad"), good + "{\"id\":1}\n{\"id\":2}\nno json\n" + good);
+                        directory.resolve("bad"),
+                        good + "{\"id\":1}\n{\"id\":2}\nno json\n" + good);
         Ended ended = run("import", "badlines", file.toString());
         assertThat(ended.status()).isEqualTo(1);
         assertThat(ended.err())
@@ -204,7 +205,7 @@ class CommandsTest {
                         imported 60: 60 stored, 0 unchanged
                         bad-line: line 61 is not an object document; for other objects use --key-field
                         """);
-        Path plain = Files.writeString(folder.resolve("plain"), "{\"id\":1}\n".repeat(40));
+        Path plain = Files.writeString(directory.resolve("plain"), "{\"id\":1}\n".repeat(40));
         assertThat(run("import", "plainlines", plain.toString()).err())
                 .startsWith("imported 0: ")
                 .contains("bad-line: line 1 ");
@@ -212,13 +213,13 @@ class CommandsTest {
     }
 
     @Test
-    void ofSeveralLinesThatTheClusterRefusesTheFirstIsNamed() throws IOException {
+    void ofSeveralLinesThatTheClusterRejectsTheFirstIsNamed() throws IOException {
         String line = "{\"id\":\"%s\"}\n";
         StringBuilder lines = new StringBuilder(line.formatted("k"));
         for (int i = 0; i < 50; i++) {
             lines.append(line.formatted("x".repeat(401 + i)));
         }
-        Path file = Files.writeString(folder.resolve("long"), lines);
+        Path file = Files.writeString(directory.resolve("long"), lines);
         for (int round = 0; round < 5; round++) {
             assertThat(run("import", "long", file.toString(), "--key-field", "id").err())
                     .contains("key-too-long: a key of 401 bytes");
@@ -231,7 +232,7 @@ class CommandsTest {
         for (int i = 0; i < 1_000; i++) {
             lines.append("{\"id\":").append(i).append("}\n");
         }
-        Path file = Files.writeString(folder.resolve("thousand"), lines);
+        Path file = Files.writeString(directory.resolve("thousand"), lines);
         assertThat(run("import", "thousand", file.toString(), "--key-field", "id").err())
                 .isEqualTo("imported 1000 so far\nimported 1000: 1000 stored, 0 unchanged\n");
     }

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("ci")
 class CompleteExportTest {
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     private final List<HttpServer> proxies = new ArrayList<>();
 
@@ -43,7 +43,7 @@ class CompleteExportTest {
 
     private ClusterHere cluster(String name, int nodes) throws Exception {
         SettingSources quick = new SettingSources().flag(Setting.PROBE_INTERVAL, "200ms");
-        return new ClusterHere(folder.resolve(name), nodes, quick).withOwnId();
+        return new ClusterHere(directory.resolve(name), nodes, quick).withOwnId();
     }
 
     private static Ended run(Object... arguments) {
@@ -148,7 +148,7 @@ class CompleteExportTest {
 
     @Test
     void oneAddressIsEnoughAndAResumedRunReportsWhatTheFirstLeftOut() throws Exception {
-        Path dump = folder.resolve("dump");
+        Path dump = directory.resolve("dump");
         try (ClusterHere cluster = cluster("one", 1)) {
             setProperties(cluster, "a", "{\"n\":2}");
             cluster.run(0, "put", "a", "k", "v").printed();
@@ -181,7 +181,7 @@ class CompleteExportTest {
 
     @Test
     void aMemberMayBeDownOnlyOnRequest() throws Exception {
-        Path dump = folder.resolve("dump");
+        Path dump = directory.resolve("dump");
         try (ClusterHere cluster = cluster("three", 3)) {
             IntStream.range(0, 10).forEach(i -> cluster.run(0, "put", "b", "k" + i, "v").printed());
             cluster.run(0, "put", "--strong", "b", "k", "v").printed();
@@ -205,7 +205,8 @@ class CompleteExportTest {
 
             setProperties(cluster, "single?forget=earlier-n", "{\"n\":1}");
             IntStream.range(0, 10).forEach(i -> cluster.run(0, "put", "single", "k" + i, "v"));
-            Ended lossy = cluster.run(0, "export-all", folder.resolve("lossy"), "--allow-missing");
+            Ended lossy =
+                    cluster.run(0, "export-all", directory.resolve("lossy"), "--allow-missing");
             assertThat(lossy.status()).isEqualTo(1);
             assertThat(lossy.err()).contains(": 1 (single)", "incomplete: ");
         }
@@ -220,9 +221,9 @@ class CompleteExportTest {
 
     @Test
     void theBackupsOfThreeNodesAreMergedAndImportedIntoOne() throws Exception {
-        Path dump = folder.resolve("dump");
-        Path n1 = folder.resolve("n1.zip");
-        Path n2 = folder.resolve("n2.zip");
+        Path dump = directory.resolve("dump");
+        Path n1 = directory.resolve("n1.zip");
+        Path n2 = directory.resolve("n2.zip");
         byte[] stale;
         try (ClusterHere cluster = cluster("three", 3)) {
             setProperties(cluster, "single?forget=earlier-n", "{\"n\":1}");
@@ -247,7 +248,7 @@ class CompleteExportTest {
         assertThat(
                         run(
                                         "export-all",
-                                        folder.resolve("lossy"),
+                                        directory.resolve("lossy"),
                                         "--allow-missing",
                                         "--from-backups",
                                         n1,
@@ -277,7 +278,7 @@ class CompleteExportTest {
                     .printed();
             backup = backUp(cluster, 0);
         }
-        Path data = Files.createDirectories(folder.resolve("restored/n1"));
+        Path data = Files.createDirectories(directory.resolve("restored/n1"));
         Object[] restore = {"restore", "--whole-cluster", "--id=n1", "--data", data, "-"};
         Files.writeString(data.resolve("pod-id"), "n1");
         Files.writeString(
@@ -302,14 +303,14 @@ class CompleteExportTest {
 
     @Test
     void aRestoreThatCannotWriteNamesTheCause() throws Exception {
-        Path backup = folder.resolve("n1.zip");
+        Path backup = directory.resolve("n1.zip");
         try (ClusterHere cluster = cluster("one", 1)) {
             for (int i = 0; i < 16; i++) {
                 cluster.run(0, "put", "b", "k" + i, "x".repeat(500_000)).printed();
             }
             Files.write(backup, backUp(cluster, 0));
         }
-        Path data = folder.resolve("restored");
+        Path data = directory.resolve("restored");
         List<String> command =
                 new ArrayList<>(List.of("bash", "-c", "ulimit -f 2048 && exec \"$@\"", "bash"));
         command.addAll(ArchivedClasses.java());

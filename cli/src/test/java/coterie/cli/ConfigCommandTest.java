@@ -20,14 +20,14 @@ import org.junit.jupiter.api.io.TempDir;
 
 class ConfigCommandTest {
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     private Ended run(String command, String yaml) throws IOException {
         return Ended.of(
                 "config",
                 command,
                 "--config",
-                Files.writeString(folder.resolve("node.yaml"), yaml).toString());
+                Files.writeString(directory.resolve("node.yaml"), yaml).toString());
     }
 
     @Test
@@ -71,12 +71,12 @@ class ConfigCommandTest {
 
     @Test
     void whatIsPrintedIsReadAgainAndHoldsNoSecret() throws IOException {
-        String secret = "s".repeat(Secrets.LEAST_LENGTH);
+        String secret = "s".repeat(Secrets.MIN_LENGTH);
         String printed =
                 run(
                                 "print",
                                 "id: 007\ndata: 'a \"b\" # c'\npeer: 0.0.0.0:1\nsecret-file: "
-                                        + Files.writeString(folder.resolve("s"), secret))
+                                        + Files.writeString(directory.resolve("s"), secret))
                         .printed();
         assertThat(printed)
                 .containsPattern("id: \"007\" +# .*yaml:1")
@@ -86,9 +86,9 @@ class ConfigCommandTest {
     }
 
     @Test
-    void anUnguardedAddressIsRefusedUnlessTheOperatorOrAFolderOfTheFirstReleaseSaysOtherwise()
+    void anUnguardedAddressIsRejectedUnlessTheOperatorOrADirectoryOfTheFirstReleaseSaysOtherwise()
             throws IOException {
-        String node = "id: n1\ndata: " + folder + "\ncluster: n1=192.0.2.1:9101\n";
+        String node = "id: n1\ndata: " + directory + "\ncluster: n1=192.0.2.1:9101\n";
         assertThat(run("check", node).err()).contains("not on loopback", "--insecure");
         assertThat(run("check", node + "peer: localhost:1\nhttp: 0.0.0.0:2").status()).isEqualTo(2);
         assertThat(run("check", node + "insecure: true").status()).isZero();
@@ -97,12 +97,13 @@ class ConfigCommandTest {
                                         "check",
                                         node
                                                 + "secret-file: "
-                                                + Files.writeString(folder.resolve("s"), "short"))
+                                                + Files.writeString(
+                                                        directory.resolve("s"), "short"))
                                 .err())
                 .contains("24 or more")
                 .doesNotContain("short");
         ClusterId cluster = new ClusterId("00000000000000aa");
-        DataFolder.open(folder, cluster, new NodeId("n1"), StorageSettings.defaults(1)).close();
+        DataFolder.open(directory, cluster, new NodeId("n1"), StorageSettings.defaults(1)).close();
         assertThat(run("check", node).status()).isEqualTo(2);
 
         String label =
@@ -112,10 +113,11 @@ class ConfigCommandTest {
         CRC32C checksum = new CRC32C();
         checksum.update(label.getBytes(UTF_8));
         Files.writeString(
-                folder.resolve("coterie.folder"),
+                directory.resolve("coterie.folder"),
                 label + "checksum " + HexFormat.of().toHexDigits((int) checksum.getValue()) + "\n");
         try (DataFolder upgraded =
-                DataFolder.open(folder, cluster, new NodeId("n1"), StorageSettings.defaults(1))) {
+                DataFolder.open(
+                        directory, cluster, new NodeId("n1"), StorageSettings.defaults(1))) {
             upgraded.finishUpgrade();
         }
         Ended old = run("check", node);

@@ -19,16 +19,18 @@ class ConsoleChangeTest {
 
     @ParameterizedTest
     @EnumSource
-    void aDeadNodeIsReplaced(Browser.Hands hands, @TempDir Path folder) throws Exception {
+    void aDeadNodeIsReplaced(Browser.Hands hands, @TempDir Path directory) throws Exception {
         try (Browser browser = new Browser();
                 ClusterHere cluster =
                         new ClusterHere(
-                                folder, 3, new SettingSources().flag(Setting.RING_LEASE, "3s"))) {
+                                directory,
+                                3,
+                                new SettingSources().flag(Setting.RING_LEASE, "3s"))) {
             cluster.run(0, "put", "carts", "ann", "tea", "--w", "all").printed();
             browser.use(hands);
             browser.open(cluster.url(0));
             browser.press("Change");
-            try (NodeUnderTest standby = join(browser, folder)) {
+            try (NodeUnderTest standby = join(browser, directory)) {
                 assertThat(standby.line()).startsWith("ready");
                 browser.sees("n4 standby");
                 cluster.kill(1);
@@ -51,7 +53,7 @@ class ConsoleChangeTest {
     }
 
     @Test
-    void aButtonKeepsTheFocusWhileLinesAndRowsAboveItComeAndGo(@TempDir Path folder)
+    void aButtonKeepsTheFocusWhileLinesAndRowsAboveItComeAndGo(@TempDir Path directory)
             throws Exception {
         String script =
                 """
@@ -75,7 +77,7 @@ class ConsoleChangeTest {
                 });
                 """;
         try (Browser browser = new Browser();
-                ClusterHere cluster = new ClusterHere(folder, 1, new SettingSources())) {
+                ClusterHere cluster = new ClusterHere(directory, 1, new SettingSources())) {
             browser.open(cluster.url(0));
 
             assertThat(browser.run(script)).isEqualTo("Stop, Leave n2, lost");
@@ -83,15 +85,15 @@ class ConsoleChangeTest {
     }
 
     /** Runs the command that the page gives. */
-    private static NodeUnderTest join(Browser browser, Path folder) {
+    private static NodeUnderTest join(Browser browser, Path directory) {
         List<Integer> ports = NodeUnderTest.freePorts(2);
         browser.type("HTTP address", "127.0.0.1:" + ports.get(0));
         browser.type("Peer address", "127.0.0.1:" + ports.get(1));
         browser.press("Copy the command");
         browser.sees("Copied|Selected");
         String command =
-                browser.text("pre").replace("./coterie ", "").replace("data/", folder + "/");
-        return NodeUnderTest.start(folder, (command + " --ring.lease 3s").split(" ", -1));
+                browser.text("pre").replace("./coterie ", "").replace("data/", directory + "/");
+        return NodeUnderTest.start(directory, (command + " --ring.lease 3s").split(" ", -1));
     }
 
     private static void beginAndCancelWhatWaitsForTheDead(Browser browser) throws IOException {

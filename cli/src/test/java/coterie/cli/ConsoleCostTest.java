@@ -55,9 +55,9 @@ class ConsoleCostTest {
     }
 
     @Test
-    void reportsTheTimeToTheFirstPictureAndANodesCpuTime(@TempDir Path folder) {
+    void reportsTheTimeToTheFirstPictureAndANodesCpuTime(@TempDir Path directory) {
         try (ProcessCluster cluster =
-                new ProcessCluster(folder, 3, "--partitions", "64").startAll()) {
+                new ProcessCluster(directory, 3, "--partitions", "64").startAll()) {
             double alone = share(cluster);
             try (Browser browser = new Browser()) {
                 browser.open(cluster.url(0));
@@ -80,10 +80,10 @@ class ConsoleCostTest {
     }
 
     @Test
-    void clientsReadNoStalerThanIsAdvisedAndTheSamplesAgreeWithTheModel(@TempDir Path folder) {
+    void clientsReadNoStalerThanIsAdvisedAndTheSamplesAgreeWithTheModel(@TempDir Path directory) {
         int pairs = 3_000;
         SplittableRandom random = new SplittableRandom(1);
-        try (ProcessCluster cluster = new ProcessCluster(folder, 3).startAll()) {
+        try (ProcessCluster cluster = new ProcessCluster(directory, 3).startAll()) {
             List<ApiClient> nodes = IntStream.range(0, 3).mapToObj(cluster::client).toList();
             int stale = 0;
             for (int pair = 0; pair < pairs; pair++) {

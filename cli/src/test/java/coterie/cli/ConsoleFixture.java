@@ -24,8 +24,9 @@ abstract class ConsoleFixture {
     ClusterHere cluster;
 
     @BeforeAll
-    void start(@TempDir Path folder) throws Exception {
-        cluster = new ClusterHere(folder, 4, new SettingSources().flag(Setting.PARTITIONS, "32"));
+    void start(@TempDir Path directory) throws Exception {
+        cluster =
+                new ClusterHere(directory, 4, new SettingSources().flag(Setting.PARTITIONS, "32"));
         for (String name : List.of("ann", "bob", "cem", "dora", "eve")) {
             put("kv/carts/" + name, "application/json", "[\"tea\"]");
         }
@@ -33,7 +34,7 @@ abstract class ConsoleFixture {
     }
 
     @AfterEach
-    void nothingWasThrownOrRefusedByThePolicy() {
+    void nothingWasThrownOrRejectedByThePolicy() {
         assertThat(browser.complaints()).isEmpty();
     }
 

@@ -216,8 +216,8 @@ class ConsoleTest extends ConsoleFixture {
     }
 
     @Test
-    void withRolesItAsksForATokenAndOffersWhatThatMayDo(@TempDir Path folder) throws Exception {
-        try (ClusterHere closed = new ClusterHere(folder, 1, new SettingSources())) {
+    void withRolesItAsksForATokenAndOffersWhatThatMayDo(@TempDir Path directory) throws Exception {
+        try (ClusterHere closed = new ClusterHere(directory, 1, new SettingSources())) {
             closed.run(0, "put", "prices", "tea", "3").printed();
             closed.run(0, "put", "salaries", "ann", "4").printed();
             assertThat(closed.run(0, "advise").printed()).startsWith("no advice yet: 0 writes");
@@ -232,7 +232,7 @@ class ConsoleTest extends ConsoleFixture {
                                     "--role",
                                     "read:pri*",
                                     "--token-file",
-                                    Files.writeString(folder.resolve("token"), admin))
+                                    Files.writeString(directory.resolve("token"), admin))
                             .printed()
                             .strip();
             browser.open(closed.url(0) + "/#keys");

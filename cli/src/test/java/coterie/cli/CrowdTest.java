@@ -40,7 +40,7 @@ class CrowdTest {
     private static final String HEAD = "PUT /v1/kv/b/x HTTP/1.1\r\nHost: x\r\n";
     private static final String LIVE = "GET /health/live HTTP/1.1\r\nHost: x\r\n\r\n";
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     @Test
     void anotherClientIsServedAndMemoryComesBack() throws Exception {
@@ -63,7 +63,7 @@ class CrowdTest {
                     socket.shutdownOutput();
                 });
         kinds.put("far ahead", sends("GET /v1/kv/b/k HTTP/1.1\r\nHost: x\r\n\r\n".repeat(40)));
-        try (ProcessCluster cluster = new ProcessCluster(folder, 1).startAll()) {
+        try (ProcessCluster cluster = new ProcessCluster(directory, 1).startAll()) {
             bears(kinds, cluster, cluster.client(0), 160);
         }
     }
@@ -72,9 +72,9 @@ class CrowdTest {
     void theSameHoldsOnAPortWithTls() throws Exception {
         Authority authority = Authority.named("nodes");
         X509Bundle own = authority.sign("n1");
-        Path ca = Files.writeString(folder.resolve("ca"), authority.own().getCertificatePEM());
-        Path cert = Files.writeString(folder.resolve("cert"), own.getCertificatePathPEM());
-        Path key = Files.writeString(folder.resolve("key"), own.getPrivateKeyPEM());
+        Path ca = Files.writeString(directory.resolve("ca"), authority.own().getCertificatePEM());
+        Path cert = Files.writeString(directory.resolve("cert"), own.getCertificatePathPEM());
+        Path key = Files.writeString(directory.resolve("key"), own.getPrivateKeyPEM());
         SSLContext tls = SSLContext.getInstance("TLS");
         tls.init(null, authority.own().toTrustManagerFactory().getTrustManagers(), null);
         Map<String, Kind> kinds = new LinkedHashMap<>();
@@ -86,7 +86,7 @@ class CrowdTest {
         kinds.put("slow heads of HTTP/2", secured(tls, "h2", Crowd.unfinishedHead()));
         try (ProcessCluster cluster =
                 new ProcessCluster(
-                                folder,
+                                directory,
                                 1,
                                 "--connections.idle-timeout=1h",
                                 "--tls.cert=" + cert,
@@ -99,7 +99,7 @@ class CrowdTest {
     }
 
     private static void bears(
-            Map<String, Kind> kinds, ProcessCluster cluster, ApiClient client, long mostHeapMiB)
+            Map<String, Kind> kinds, ProcessCluster cluster, ApiClient client, long maxHeapMiB)
             throws IOException {
         NodeUnderTest node = Objects.requireNonNull(cluster.process(0));
         client.request("PUT", "/v1/kv/b/k", Map.of(), new byte[100]).successful();
@@ -120,7 +120,7 @@ class CrowdTest {
                 long among = medianMicros(client);
                 NodeUnderTest.Footprint held = node.footprint();
                 System.out.println(kind.getKey() + ": " + among + " us, " + held);
-                assertThat(held.liveHeapMiB()).as(kind.getKey()).isLessThan(mostHeapMiB);
+                assertThat(held.liveHeapMiB()).as(kind.getKey()).isLessThan(maxHeapMiB);
             } finally {
                 for (Socket one : crowd) {
                     one.close();

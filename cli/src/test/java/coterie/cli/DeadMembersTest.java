@@ -15,11 +15,12 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("ci")
 class DeadMembersTest {
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     @Test
     void twoDeadMembersAreRemovedTogether() throws Exception {
-        try (ClusterHere cluster = new ClusterHere(folder, 5, new SettingSources()).withOwnId()) {
+        try (ClusterHere cluster =
+                new ClusterHere(directory, 5, new SettingSources()).withOwnId()) {
             for (int i = 0; i < 10; i++) {
                 cluster.run(0, "put", "b", "k" + i, "v", "--w", "all").printed();
             }
@@ -55,7 +56,8 @@ class DeadMembersTest {
 
     @Test
     void aCopiedDirectoryWaitsForADeadMemberUntilTheOperatorTrustsIt() throws Exception {
-        try (ClusterHere cluster = new ClusterHere(folder, 3, new SettingSources()).withOwnId()) {
+        try (ClusterHere cluster =
+                new ClusterHere(directory, 3, new SettingSources()).withOwnId()) {
             await(
                     "the key is written",
                     () -> cluster.run(0, "put", "b", "k", "v", "--strong").status() == 0);
@@ -64,9 +66,9 @@ class DeadMembersTest {
                     () -> cluster.run(0, "status").printed().startsWith("health: safe"));
             cluster.kill(2);
             cluster.kill(0);
-            Path lock = folder.resolve("n1/lock");
+            Path lock = directory.resolve("n1/lock");
             Files.move(
-                    Files.copy(lock, folder.resolve("copy")),
+                    Files.copy(lock, directory.resolve("copy")),
                     lock,
                     StandardCopyOption.REPLACE_EXISTING);
             cluster.start(0);

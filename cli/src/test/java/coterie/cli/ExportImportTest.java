@@ -47,7 +47,7 @@ class ExportImportTest {
                     "{\"json\":{\"siblings\":[{\"text\":\"\"}]},\n \"b\":\t1}",
                     "{\"twice\":1,\"twice\":2}");
 
-    @TempDir private static Path folder;
+    @TempDir private static Path directory;
 
     private static LocalCluster cluster;
     private static ApiClient client;
@@ -67,7 +67,7 @@ class ExportImportTest {
                 new LocalCluster(
                         1,
                         NodeUnderTest.freePorts(1).getFirst(),
-                        Files.createDirectory(folder.resolve("cluster")),
+                        Files.createDirectory(directory.resolve("cluster")),
                         Settings.defaults(),
                         host);
         cluster.start();
@@ -179,7 +179,7 @@ class ExportImportTest {
                     entries.forEach(entry -> entry.write(from));
                     Ended exported = run("export", from);
                     assertThat(exported.status()).as(exported.err()).isZero();
-                    Path file = Files.writeString(folder.resolve(from), exported.out());
+                    Path file = Files.writeString(directory.resolve(from), exported.out());
 
                     assertThat(run("import", from, file.toString()).err())
                             .contains(": 0 stored, " + exported.out().lines().count());

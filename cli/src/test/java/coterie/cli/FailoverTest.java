@@ -72,12 +72,12 @@ class FailoverTest {
 
     @Test
     void anErrorNamesEachNodeAndAnUnknownOutcome() {
-        String refusing = "http://127.0.0.1:" + NodeUnderTest.freePorts(1).getFirst();
+        String rejecting = "http://127.0.0.1:" + NodeUnderTest.freePorts(1).getFirst();
 
-        assertThat(run("put b k v --timeout-ms 1", refusing + "," + frozenUrl).err())
+        assertThat(run("put b k v --timeout-ms 1", rejecting + "," + frozenUrl).err())
                 .isEqualTo(
                         "unreachable: %s: Connection refused; %s: no response in time; %s\n",
-                        refusing, frozenUrl, "the request may still take effect");
+                        rejecting, frozenUrl, "the request may still take effect");
     }
 
     @ParameterizedTest
@@ -119,8 +119,8 @@ class FailoverTest {
     }
 
     @Test
-    void aSyntaxErrorNamesTheOffendingText(@TempDir Path folder) throws IOException {
-        Path file = Files.writeString(folder.resolve("lines"), "{\"id\":oops}");
+    void aSyntaxErrorNamesTheOffendingText(@TempDir Path directory) throws IOException {
+        Path file = Files.writeString(directory.resolve("lines"), "{\"id\":oops}");
 
         assertThat(run("import b " + file + " --key-field id", healthyUrl).err())
                 .contains("line 1 is not JSON: unexpected 'oops' (line 1, column ");

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whatever an operator's file holds is taken, or refused in words. */
+/** Whatever an operator's file holds is taken, or rejected in words. */
 @Tag("fuzzing")
 class FileFuzzTest {
 
@@ -48,7 +48,7 @@ class FileFuzzTest {
     }
 
     @Test
-    void importsAreReadOrRefused() {
+    void importsAreReadOrRejected() {
         fuzzImport("id", "id,name\r\n1,'a,''b'\r\n2,c\r\n", "id;n\n1;2\n");
         fuzzImport("a.b", "[{'a':{'b':1}},\n {'a':{'b':'\\u00fc'}}]", "{'a.b':true}\n");
         fuzzImport(
@@ -58,11 +58,11 @@ class FileFuzzTest {
     }
 
     @Test
-    void settingsAreReadOrRefused(@TempDir Path folder) throws IOException {
+    void settingsAreReadOrRejected(@TempDir Path directory) throws IOException {
         String sound =
                 "id: n1\ndata: d\ncluster: {n1: '[::1]:9'}\npartitions: 8\nhints:\n  max-age: 1h\n  "
                         + "max-bytes: 2MiB\n  enabled: no\n";
-        Path path = folder.resolve("node.yaml");
+        Path path = directory.resolve("node.yaml");
         try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
             Fuzz.texts(
                     List.of(sound),
@@ -79,7 +79,7 @@ class FileFuzzTest {
     }
 
     @Test
-    void packedFilesAreReadOrRefused() throws IOException {
+    void packedFilesAreReadOrRejected() throws IOException {
         ByteArrayOutputStream members = new ByteArrayOutputStream();
         for (String text : List.of("id\n", "1\n".repeat(50))) {
             try (OutputStream member = new GZIPOutputStream(members)) {
@@ -99,7 +99,7 @@ class FileFuzzTest {
     }
 
     @Test
-    void anExportsIndexIsReadOrRefused() {
+    void anExportsIndexIsReadOrRejected() {
         String sound =
                 "{'cluster':'c','properties':{'b':{'n':2}},'parts':[{'bucket':'b','strong':true}],"
                         + "'lengths':[7],'after':null,'bytes':0}";

@@ -27,12 +27,12 @@ class FullDiskStartTest {
 
     private static final int VALUE_BYTES = 500_000;
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     private final List<Integer> ports = NodeUnderTest.freePorts(2);
 
     private Path disk() {
-        return folder.resolve("disk");
+        return directory.resolve("disk");
     }
 
     @BeforeEach
@@ -62,7 +62,7 @@ class FullDiskStartTest {
 
     private NodeUnderTest serve() {
         return NodeUnderTest.start(
-                folder,
+                directory,
                 List.of("-Djava.io.tmpdir=" + disk()),
                 "serve",
                 "--id",
@@ -115,7 +115,7 @@ class FullDiskStartTest {
     }
 
     @Test
-    void itStartsInAFolderOfAVersionThatKeptNoLibrary() throws IOException {
+    void itStartsInADirectoryOfAVersionThatKeptNoLibrary() throws IOException {
         int written = fillAndEnd(true);
         for (Path file : List.of(Path.of("lmdb.so"), Path.of("libjffi-1.2.so"), Path.of(""))) {
             Files.delete(disk().resolve("data/native").resolve(file));

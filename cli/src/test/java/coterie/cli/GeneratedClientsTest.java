@@ -68,14 +68,14 @@ class GeneratedClientsTest {
 
     private static final String EXPECTED = "true true\ntrue true\n2\nmerged\n";
 
-    @TempDir private static Path folder;
+    @TempDir private static Path dir;
 
     private static ClusterHere cluster;
 
     @BeforeAll
     static void start() throws Exception {
-        cluster = new ClusterHere(folder.resolve("data"), 1, new SettingSources());
-        Files.write(folder.resolve("openapi.json"), cluster.api(0).get("/openapi.json").body());
+        cluster = new ClusterHere(dir.resolve("data"), 1, new SettingSources());
+        Files.write(dir.resolve("openapi.json"), cluster.api(0).get("/openapi.json").body());
     }
 
     @AfterAll
@@ -95,7 +95,7 @@ class GeneratedClientsTest {
                         == 0,
                 "pydantic 2, urllib3 or dateutil is not installed");
         generate("python");
-        Files.writeString(folder.resolve("python/check.py"), PYTHON);
+        Files.writeString(dir.resolve("python/check.py"), PYTHON);
 
         assertThat(run(python, "python/check.py", cluster.url(0)).printed())
                 .isEqualToIgnoringCase(EXPECTED);
@@ -109,7 +109,7 @@ class GeneratedClientsTest {
         generate("typescript-fetch");
         run(TSC.toString(), "--module", "commonjs", "--outDir", "js", "typescript-fetch/index.ts")
                 .printed();
-        Files.writeString(folder.resolve("check.js"), JAVASCRIPT);
+        Files.writeString(dir.resolve("check.js"), JAVASCRIPT);
 
         assertThat(run("node", "check.js", cluster.url(0)).printed()).isEqualTo(EXPECTED);
         assertThat(cluster.run(0, "get", "--strong", "ts", "text").printed().strip())
@@ -137,11 +137,11 @@ class GeneratedClientsTest {
     }
 
     private static Ended run(String... command) throws IOException, InterruptedException {
-        Path out = folder.resolve("out");
-        Path err = folder.resolve("err");
+        Path out = dir.resolve("out");
+        Path err = dir.resolve("err");
         Process process =
                 new ProcessBuilder(command)
-                        .directory(folder.toFile())
+                        .directory(dir.toFile())
                         .redirectOutput(out.toFile())
                         .redirectError(err.toFile())
                         .start();

@@ -94,7 +94,7 @@ class GzipMembersTest {
     }
 
     @Test
-    void aFileThatEndsInTheMiddleOfAMemberIsRefusedWhereverThatIs() throws IOException {
+    void aFileThatEndsInTheMiddleOfAMemberIsRejectedWhereverThatIs() throws IOException {
         byte[] first = packed(FIRST);
         byte[] whole = joined(first, packed(SECOND));
         for (int length = 3; length < whole.length; length++) {
@@ -112,7 +112,7 @@ class GzipMembersTest {
     }
 
     @Test
-    void whatIsNeitherAMemberNorPaddingIsRefused() throws IOException {
+    void whatIsNeitherAMemberNorPaddingIsRejected() throws IOException {
         byte[] first = packed(FIRST);
         byte[] other = "{\"id\":9}\n".getBytes(StandardCharsets.UTF_8);
         assertThatThrownBy(() -> records(joined(first, other)))

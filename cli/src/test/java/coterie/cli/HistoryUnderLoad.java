@@ -44,7 +44,7 @@ final class HistoryUnderLoad implements AutoCloseable {
     private static final long REQUEST_SECONDS = 20;
 
     /** For each client to end its request. */
-    private static final long PATIENCE_SECONDS = 2 * REQUEST_SECONDS;
+    private static final long TIMEOUT_SECONDS = 2 * REQUEST_SECONDS;
 
     private final ProcessCluster cluster;
     private final int keys;
@@ -125,7 +125,7 @@ final class HistoryUnderLoad implements AutoCloseable {
     /** Has each client end the request that it has begun, and begin no other. */
     void stop() throws InterruptedException {
         pace.shutdown();
-        assertThat(pace.awaitTermination(PATIENCE_SECONDS, TimeUnit.SECONDS)).isTrue();
+        assertThat(pace.awaitTermination(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
     }
 
     /** Makes one request each time that it is run. Whatever it throws ends it. */

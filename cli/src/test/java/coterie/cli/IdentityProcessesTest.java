@@ -20,11 +20,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Nodes whose folders are copied, and whose machines get other addresses. */
+/** Nodes whose directories are copied, and whose machines get other addresses. */
 @Tag("ci")
 class IdentityProcessesTest {
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     private final List<NodeUnderTest> started = new ArrayList<>();
     private final List<Integer> http = NodeUnderTest.freePorts(6);
@@ -35,14 +35,14 @@ class IdentityProcessesTest {
         started.forEach(NodeUnderTest::close);
     }
 
-    /** Runs a node from a folder of that name, at the ports of that place. */
+    /** Runs a node from a directory of that name, at the ports of that place. */
     private NodeUnderTest launch(String data, String id, int place, String... how) {
         List<String> arguments = new ArrayList<>(List.of("serve", "--id", id));
-        arguments.addAll(List.of("--data", folder.resolve(data).toString()));
+        arguments.addAll(List.of("--data", directory.resolve(data).toString()));
         arguments.addAll(List.of("--http", "127.0.0.1:" + http.get(place)));
         arguments.addAll(List.of("--peer", "127.0.0.1:" + peers.get(place)));
         arguments.addAll(List.of(how));
-        NodeUnderTest node = NodeUnderTest.start(folder, arguments.toArray(new String[0]));
+        NodeUnderTest node = NodeUnderTest.start(directory, arguments.toArray(new String[0]));
         started.add(node);
         return node;
     }
@@ -91,10 +91,10 @@ class IdentityProcessesTest {
     }
 
     private void copy(String from, String to) {
-        Path source = folder.resolve(from);
+        Path source = directory.resolve(from);
         try (Stream<Path> files = Files.walk(source)) {
             for (Path file : files.toList()) {
-                Files.copy(file, folder.resolve(to).resolve(source.relativize(file)));
+                Files.copy(file, directory.resolve(to).resolve(source.relativize(file)));
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -102,10 +102,10 @@ class IdentityProcessesTest {
     }
 
     @Test
-    void aFolderPutBackFromACopyLosesNothingThatIsWrittenFromThenOn() {
-        String founders = list(0, 1);
-        NodeUnderTest one = launch("one", "n1", 0, "--cluster", founders);
-        NodeUnderTest two = launch("two", "n2", 1, "--cluster", founders);
+    void aDirectoryPutBackFromACopyLosesNothingThatIsWrittenFromThenOn() {
+        String initialMembers = list(0, 1);
+        NodeUnderTest one = launch("one", "n1", 0, "--cluster", initialMembers);
+        NodeUnderTest two = launch("two", "n2", 1, "--cluster", initialMembers);
         awaitReady(one, two);
         String context = Objects.requireNonNull(put(0, "k", "monday", Map.of()).context());
         stop(one, two);
@@ -125,10 +125,10 @@ class IdentityProcessesTest {
     }
 
     @Test
-    void aCopyThatIsStartedBesideTheOriginalIsRefusedByName() {
-        String founders = list(0, 1);
-        NodeUnderTest one = launch("one", "n1", 0, "--cluster", founders);
-        NodeUnderTest two = launch("two", "n2", 1, "--cluster", founders);
+    void aCopyThatIsStartedBesideTheOriginalIsRejectedByName() {
+        String initialMembers = list(0, 1);
+        NodeUnderTest one = launch("one", "n1", 0, "--cluster", initialMembers);
+        NodeUnderTest two = launch("two", "n2", 1, "--cluster", initialMembers);
         awaitReady(one, two);
         // As a volume's snapshot does, since a running node replaces files while they are copied.
         two.pause();
@@ -204,13 +204,13 @@ class IdentityProcessesTest {
     /** Nobody has told the others; and the list names one who is no founder, out of habit. */
     @Test
     void aNodeThatComesFromAnotherAddressIsFoundThere() {
-        String founders = list(0, 1);
-        NodeUnderTest one = launch("one", "n1", 0, "--cluster", founders);
-        NodeUnderTest two = launch("two", "n2", 1, "--cluster", founders);
+        String initialMembers = list(0, 1);
+        NodeUnderTest one = launch("one", "n1", 0, "--cluster", initialMembers);
+        NodeUnderTest two = launch("two", "n2", 1, "--cluster", initialMembers);
         awaitReady(one, two);
         stop(two);
 
-        two = launch("two", "n2", 3, "--cluster", founders + ",n9=127.0.0.1:" + peers.get(4));
+        two = launch("two", "n2", 3, "--cluster", initialMembers + ",n9=127.0.0.1:" + peers.get(4));
         awaitReady(two);
 
         assertThat(two.errors()).contains("--cluster is used only to locate members");
@@ -221,10 +221,10 @@ class IdentityProcessesTest {
 
     /** Both have lost n2's disk; one is told of the members of now, the other of those of old. */
     @Test
-    void whoseFolderIsEmptyFoundsNoSecondClusterBesideItsOwn() {
-        String founders = list(0, 1);
-        NodeUnderTest one = launch("one", "n1", 0, "--cluster", founders);
-        NodeUnderTest two = launch("two", "n2", 1, "--cluster", founders);
+    void whoseDirectoryIsEmptyFoundsNoSecondClusterBesideItsOwn() {
+        String initialMembers = list(0, 1);
+        NodeUnderTest one = launch("one", "n1", 0, "--cluster", initialMembers);
+        NodeUnderTest two = launch("two", "n2", 1, "--cluster", initialMembers);
         awaitReady(one, two);
         NodeUnderTest three = launch("three", "n3", 2, "--join", "127.0.0.1:" + peers.get(0));
         awaitReady(three);
@@ -240,10 +240,10 @@ class IdentityProcessesTest {
         toldOfNow.close();
 
         one.close();
-        NodeUnderTest toldOfOld = launch("forgetful", "n2", 1, "--cluster", founders);
+        NodeUnderTest toldOfOld = launch("forgetful", "n2", 1, "--cluster", initialMembers);
         assertThat(toldOfOld.exitStatus()).isEqualTo(1);
         assertThat(toldOfOld.errors()).contains("its cluster is not new", "--join");
-        NodeUnderTest again = launch("forgetful", "n2", 1, "--cluster", founders);
+        NodeUnderTest again = launch("forgetful", "n2", 1, "--cluster", initialMembers);
         assertThat(again.exitStatus()).as("started again by a supervisor").isEqualTo(1);
     }
 
@@ -268,25 +268,25 @@ class IdentityProcessesTest {
 
     /** It would go on as a cluster of one, and nobody could tell it better. */
     @Test
-    void whoBelievesToBeAloneAgainstWhatItsFolderKnowsDoesNotServe() throws IOException {
+    void whoBelievesToBeAloneAgainstWhatItsDirectoryKnowsDoesNotServe() throws IOException {
         NodeUnderTest one = launch("one", "n1", 0, "--cluster", list(0));
         awaitReady(one);
         stop(one);
-        Path agreement = folder.resolve("one/coterie.agreement");
-        byte[] before = Files.readAllBytes(agreement);
+        Path metadataLog = directory.resolve("one/coterie.agreement");
+        byte[] before = Files.readAllBytes(metadataLog);
         one = launch("one", "n1", 0);
         awaitReady(one);
         NodeUnderTest two = launch("two", "n2", 1, "--join", "127.0.0.1:" + peers.get(0));
         awaitReady(two);
         ProcessCluster.await("n2 has joined", () -> isActive(0, "n2"));
         stop(one);
-        Files.write(agreement, before);
+        Files.write(metadataLog, before);
 
         NodeUnderTest again = launch("one", "n1", 0);
 
         assertThat(again.exitStatus()).isEqualTo(1);
         assertThat(again.errors()).contains("predates the join of [n2]");
-        Files.delete(agreement);
+        Files.delete(metadataLog);
         awaitReady(launch("one", "n1", 0, "--join", "127.0.0.1:" + peers.get(1)));
         assertThat(isActive(0, "n2")).isTrue();
     }
@@ -296,7 +296,7 @@ class IdentityProcessesTest {
         NodeUnderTest one = launch("one", "n1", 0, "--cluster", list(0));
         awaitReady(one);
         stop(one);
-        Files.move(folder.resolve("one/shard-0"), folder.resolve("lost"));
+        Files.move(directory.resolve("one/shard-0"), directory.resolve("lost"));
 
         NodeUnderTest again = launch("one", "n1", 0);
 

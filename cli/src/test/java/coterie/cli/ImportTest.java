@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class ImportTest {
 
-    @TempDir private static Path folder;
+    @TempDir private static Path directory;
 
     private static LocalCluster cluster;
 
@@ -43,7 +43,7 @@ class ImportTest {
                 new LocalCluster(
                         3,
                         NodeUnderTest.freePorts(3).getFirst(),
-                        Files.createDirectory(folder.resolve("cluster")),
+                        Files.createDirectory(directory.resolve("cluster")),
                         Settings.from(
                                 new SettingSources()
                                         .flag(Setting.HINTS_ENABLED, "false")
@@ -66,7 +66,7 @@ class ImportTest {
 
     private static Ended imported(String bucket, String text, String... options)
             throws IOException {
-        Path file = Files.writeString(folder.resolve(bucket), text);
+        Path file = Files.writeString(directory.resolve(bucket), text);
         List<String> all = new ArrayList<>(List.of("import", bucket, file.toString()));
         all.addAll(List.of(options));
         return run(all.toArray(String[]::new));
@@ -113,7 +113,7 @@ class ImportTest {
     }
 
     @Test
-    void aRefusedLineIsNamedAndTheImportGoesOnIfItIsTold() throws IOException {
+    void aRejectedLineIsNamedAndTheImportGoesOnIfItIsTold() throws IOException {
         String lines =
                 """
                 {"id":"first"}

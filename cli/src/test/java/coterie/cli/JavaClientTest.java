@@ -31,12 +31,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The Java client against real nodes. */
 class JavaClientTest {
 
-    @TempDir private static Path folder;
+    @TempDir private static Path directory;
     @AutoClose private static ClusterHere cluster;
 
     @BeforeAll
     static void start() throws Exception {
-        cluster = new ClusterHere(folder, 3, new SettingSources());
+        cluster = new ClusterHere(directory, 3, new SettingSources());
     }
 
     @Test
@@ -152,7 +152,7 @@ class JavaClientTest {
         String example =
                 readme.replaceFirst("(?s).*?```java\n(.*?)```.*", "$1")
                         .replaceAll("http://127.0.0.1:810\\d", cluster.url(0));
-        Path source = Files.writeString(folder.resolve("Example.java"), example);
+        Path source = Files.writeString(directory.resolve("Example.java"), example);
         Process java =
                 new ProcessBuilder(
                                 ProcessHandle.current().info().command().orElseThrow(),

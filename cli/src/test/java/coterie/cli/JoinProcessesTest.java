@@ -20,7 +20,7 @@ class JoinProcessesTest {
 
     private static final int KEYS = 40;
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     /** What a node says the other is, or nothing where it is no member. */
     private static String state(ProcessCluster cluster, int node, String of) {
@@ -44,7 +44,7 @@ class JoinProcessesTest {
 
     @Test
     void aNodeThatDiesWhileItJoinsJoinsByTheSameCommandAndKnowsItAfterwards() {
-        try (ProcessCluster cluster = new ProcessCluster(folder, 3, 4).startAll()) {
+        try (ProcessCluster cluster = new ProcessCluster(directory, 3, 4).startAll()) {
             cluster.join(3, 0, "--standby");
             await("n4 is a member", () -> state(cluster, 1, "n4").equals("standby"));
             cluster.kill(3);
@@ -71,7 +71,7 @@ class JoinProcessesTest {
 
     @Test
     void whoLeavesEndsInOrderAndWhoWasRemovedIsToldSoWhenItComesBack() {
-        try (ProcessCluster cluster = new ProcessCluster(folder, 3, 5).startAll()) {
+        try (ProcessCluster cluster = new ProcessCluster(directory, 3, 5).startAll()) {
             NodeUnderTest leaver = cluster.join(3, 0, "--standby");
             assertThat(leaver.line()).startsWith("ready ");
             assertThat(post(cluster, "n4/leave")).isEqualTo(202);
@@ -93,13 +93,13 @@ class JoinProcessesTest {
             assertThat(back.errors())
                     .contains("coterie: ", "says: node n5 has left the cluster or was removed");
             cluster.wipe(4);
-            assertRefused(cluster.join(4, 1), "n5 was a member before; ids cannot be reused");
+            assertRejected(cluster.join(4, 1), "n5 was a member before; ids cannot be reused");
         }
     }
 
     @Test
     void aNodeThatJoinsGetsPartitionsAndOneThatLeavesEndsOnceItHasHandedItsOwnOver() {
-        try (ProcessCluster cluster = new ProcessCluster(folder, 3, 4).startAll()) {
+        try (ProcessCluster cluster = new ProcessCluster(directory, 3, 4).startAll()) {
             putAll(cluster);
             assertThat(cluster.join(3, 1).line()).startsWith("ready ");
             await("n4 is active", () -> state(cluster, 3, "n4").equals("active"));
@@ -141,7 +141,7 @@ class JoinProcessesTest {
 
     @Test
     void aNewProcessTakesThePlaceOfAKilledOneAndHoldsAllThatItHeld() {
-        try (ProcessCluster cluster = new ProcessCluster(folder, 3, 4).startAll()) {
+        try (ProcessCluster cluster = new ProcessCluster(directory, 3, 4).startAll()) {
             putAll(cluster);
             cluster.kill(1);
             await("n2 is away", () -> !cluster.reaches(0, 1) && !cluster.reaches(2, 1));
@@ -170,7 +170,7 @@ class JoinProcessesTest {
 
     @Test
     void whoFoundedAloneAndLostItsDiskDoesNotFoundAgain() {
-        try (ProcessCluster cluster = new ProcessCluster(folder, 1, 2).startAll()) {
+        try (ProcessCluster cluster = new ProcessCluster(directory, 1, 2).startAll()) {
             assertThat(cluster.join(1, 0, "--standby").line()).startsWith("ready ");
             cluster.kill(0);
             cluster.wipe(0);
@@ -185,29 +185,29 @@ class JoinProcessesTest {
         }
     }
 
-    private static void assertRefused(NodeUnderTest node, String... words) {
+    private static void assertRejected(NodeUnderTest node, String... words) {
         assertThat(node.exitStatus()).isEqualTo(1);
         assertThat(node.errors()).contains("coterie: ").contains(words);
     }
 
     @Test
     void whoCannotBeAMemberIsToldWhyAndTheRingStaysAsItIs() {
-        try (ProcessCluster cluster = new ProcessCluster(folder, 3, 5).startAll()) {
-            assertRefused(
+        try (ProcessCluster cluster = new ProcessCluster(directory, 3, 5).startAll()) {
+            assertRejected(
                     cluster.joinAs("n2", 3, 0), "n2 is already a member, at " + cluster.peer(1));
-            assertRefused(cluster.join(3, 4), "cannot join: 127.0.0.1:", "cannot be reached");
-            assertRefused(cluster.join(3, 0, "--replace", "n9"), "n9 is not a member");
-            assertRefused(
+            assertRejected(cluster.join(3, 4), "cannot join: 127.0.0.1:", "cannot be reached");
+            assertRejected(cluster.join(3, 0, "--replace", "n9"), "n9 is not a member");
+            assertRejected(
                     cluster.join(3, 0, "--cluster", "n4=" + cluster.peer(3)),
                     "--cluster and --join cannot be combined");
-            assertRefused(
+            assertRejected(
                     NodeUnderTest.start(
-                            folder,
+                            directory,
                             "serve",
                             "--id",
                             "n4",
                             "--data",
-                            folder.resolve("empty").toString(),
+                            directory.resolve("empty").toString(),
                             "--peer",
                             cluster.peer(3)),
                     "is empty",

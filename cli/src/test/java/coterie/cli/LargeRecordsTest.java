@@ -25,11 +25,11 @@ class LargeRecordsTest {
     private static final int READERS = 150;
     private static final String STATUS_LINE = "HTTP/1.1 300";
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     @Test
     void aNodeShedsReadsForWhoseRecordsItHasNoRoom() throws IOException {
-        try (ProcessCluster cluster = new ProcessCluster(folder, 2).startAll()) {
+        try (ProcessCluster cluster = new ProcessCluster(directory, 2).startAll()) {
             ApiClient client = cluster.client(0);
             ProcessCluster.await("n1 reaches n2", () -> cluster.reaches(0, 1));
             for (int i = 0; i < SIBLINGS; i++) {

@@ -32,16 +32,16 @@ class LauncherTest {
     private static final Path SCRIPT =
             Path.of(Objects.requireNonNull(System.getProperty("coterie.root"))).resolve("coterie");
 
-    @TempDir private Path folder;
+    @TempDir private Path dir;
 
     /** Runs a line of shell, in which {@code $0} is the launcher. */
     private Ended shell(Path launcher, Map<String, String> environment, String line)
             throws IOException, InterruptedException {
-        Path out = folder.resolve("out");
-        Path err = folder.resolve("err");
+        Path out = dir.resolve("out");
+        Path err = dir.resolve("err");
         ProcessBuilder shell =
                 new ProcessBuilder("/bin/sh", "-c", line, launcher.toString())
-                        .directory(folder.toFile())
+                        .directory(dir.toFile())
                         .redirectOutput(out.toFile())
                         .redirectError(err.toFile());
         shell.environment().putAll(environment);
@@ -104,7 +104,7 @@ class LauncherTest {
                 new LocalCluster(
                         1,
                         NodeUnderTest.freePorts(1).getFirst(),
-                        Files.createDirectory(folder.resolve("cluster")),
+                        Files.createDirectory(dir.resolve("cluster")),
                         Settings.defaults(),
                         host);
         cluster.start();
@@ -153,7 +153,7 @@ class LauncherTest {
 
     @Test
     void aHostMayHaveAnUnderscoreInItsName() throws Exception {
-        Path hosts = Files.writeString(folder.resolve("hosts"), "127.0.0.1 app_coterie_1\n");
+        Path hosts = Files.writeString(dir.resolve("hosts"), "127.0.0.1 app_coterie_1\n");
         LocalCluster cluster = cluster();
         try {
             String url = cluster.urls().getFirst().replace("127.0.0.1", "app_coterie_1");
@@ -173,7 +173,7 @@ class LauncherTest {
     }
 
     @Test
-    void bytesThatAreNoUtf8AreRefused() throws Exception {
+    void bytesThatAreNoUtf8AreRejected() throws Exception {
         Ended latin =
                 shell(SCRIPT, thisBuild(""), "exec \"$0\" get cities \"$(printf 'Z\\374rich')\"");
         assertThat(latin.status()).isEqualTo(2);
@@ -188,7 +188,7 @@ class LauncherTest {
                 "echo quit | \"$0\" dev --nodes 1 --http-port "
                         + NodeUnderTest.freePorts(1).getFirst()
                         + " --data "
-                        + folder.resolve("data"));
+                        + dir.resolve("data"));
     }
 
     @Test
@@ -201,14 +201,14 @@ class LauncherTest {
 
     @Test
     void aNodeLeavesNothingBehindAmongTemporaryFiles() throws Exception {
-        Path temporary = Files.createDirectory(folder.resolve("tmp"));
+        Path temporary = Files.createDirectory(dir.resolve("tmp"));
         assertThat(startAndStop(temporary).out()).startsWith("ready http://127.0.0.1:");
         assertThat(temporary).isEmptyDirectory();
     }
 
     /** A Java that says what it is told, a word on a line. */
     private Path jdkThatPrints() throws IOException {
-        Path home = Files.createDirectories(folder.resolve("some JDK"));
+        Path home = Files.createDirectories(dir.resolve("some JDK"));
         Path bin = Files.createDirectories(home.resolve("bin"));
         Files.writeString(home.resolve("release"), "JAVA_VERSION=\"25.0.1\"\n");
         for (String program : List.of("java", "javac")) {
@@ -221,7 +221,7 @@ class LauncherTest {
 
     /** A project that is built, with a jar for nodes and one for tools. */
     private Path builtProject() throws IOException {
-        Path root = Files.createDirectories(folder.resolve("my projects/coterie"));
+        Path root = Files.createDirectories(dir.resolve("my projects/coterie"));
         Files.copy(SCRIPT, root.resolve("coterie"));
         Files.writeString(root.resolve("pom.xml"), "<project/>");
         Path launcher = root.resolve("target/launcher");
@@ -244,7 +244,7 @@ class LauncherTest {
     }
 
     @Test
-    void aFolderWithBlanksInItsNameIsAsGoodAsAnyOther() throws Exception {
+    void aDirectoryWithBlanksInItsNameIsAsGoodAsAnyOther() throws Exception {
         Path root = builtProject();
         Path launcher = root.resolve("target/launcher");
         Ended ended = javaTold(root, "serve --id 'a  node'");
@@ -284,11 +284,11 @@ class LauncherTest {
      * Runs the launcher in a project whose Maven is this script; it notes the modules asked for.
      */
     private Ended launchWithMaven(String script, String arguments) throws Exception {
-        Path root = Files.createDirectories(folder.resolve("a project"));
+        Path root = Files.createDirectories(dir.resolve("a project"));
         if (!Files.exists(root.resolve("coterie"))) {
             Files.copy(SCRIPT, root.resolve("coterie"));
         }
-        Path maven = Files.createDirectories(folder.resolve("bin")).resolve("mvn");
+        Path maven = Files.createDirectories(dir.resolve("bin")).resolve("mvn");
         Files.writeString(maven, "#!/bin/sh\necho \"$5\" >>../builds\n" + script);
         Files.setPosixFilePermissions(maven, PosixFilePermissions.fromString("rwxr-xr-x"));
         Map<String, String> environment =
@@ -296,7 +296,7 @@ class LauncherTest {
                         "JAVA_HOME",
                         jdkThatPrints().toString(),
                         "PATH",
-                        folder.resolve("bin") + ":" + System.getenv("PATH"));
+                        dir.resolve("bin") + ":" + System.getenv("PATH"));
         return shell(root.resolve("coterie"), environment, "exec \"$0\" " + arguments);
     }
 
@@ -310,7 +310,7 @@ class LauncherTest {
                 : >cli/target/launcher-build/node.jar
                 : >benchmarks/target/launcher-build/tools.jar
                 """;
-        Path builds = folder.resolve("builds");
+        Path builds = dir.resolve("builds");
 
         assertThat(launchWithMaven(maven, "dev").err()).contains("compiling ring (31 files)\n");
         assertThat(launchWithMaven(maven, "--help").err()).isEmpty();
@@ -330,7 +330,7 @@ class LauncherTest {
     }
 
     private void change(String sources) throws IOException {
-        Path directory = Files.createDirectories(folder.resolve("a project").resolve(sources));
+        Path directory = Files.createDirectories(dir.resolve("a project").resolve(sources));
         Files.setLastModifiedTime(directory, FileTime.from(Instant.parse("2100-01-01T00:00:00Z")));
     }
 

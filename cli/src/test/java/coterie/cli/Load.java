@@ -23,7 +23,7 @@ final class Load implements AutoCloseable {
     }
 
     /** Waits until some more answers are checked. */
-    void goOn() {
+    void proceed() {
         long before = canary.findings().checks();
         ProcessCluster.await("the load goes on", () -> canary.findings().checks() > before + 100);
     }

@@ -34,7 +34,7 @@ class LockCommandTest {
 
     private static final String PATH = "/v1/locks/backup";
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     private final FakeStrongKeys keys = new FakeStrongKeys();
 
@@ -63,7 +63,7 @@ class LockCommandTest {
     }
 
     private Path file() {
-        return folder.resolve("file");
+        return directory.resolve("file");
     }
 
     private ApiClient.Answer request(String method, String target, String body) {

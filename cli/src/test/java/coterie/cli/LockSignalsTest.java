@@ -31,7 +31,7 @@ class LockSignalsTest {
 
     private static final String UNTIL_TOLD = "until [ -e go ]; do sleep 0.05; done";
 
-    @TempDir private Path folder;
+    @TempDir private Path dir;
 
     @AutoClose private final ApiServer api = new ApiServer(3, new FakeStrongKeys());
 
@@ -46,16 +46,16 @@ class LockSignalsTest {
     /** Runs a script, in which {@code sh worker} is the worker, in a new process group. */
     private Process lock(String ttl, String script, String worker) throws IOException {
         Files.writeString(
-                folder.resolve("worker"), worker.replace("READY", "echo $$ >tmp; mv tmp pid"));
+                dir.resolve("worker"), worker.replace("READY", "echo $$ >tmp; mv tmp pid"));
         List<String> command = new ArrayList<>(List.of("setsid"));
         command.addAll(ArchivedClasses.java());
         command.addAll(List.of("coterie.cli.Main", "lock", "job", "--ttl", ttl, "--url", url()));
         command.addAll(List.of("--", "sh", "-c", script));
         Process wrapper =
                 new ProcessBuilder(command)
-                        .directory(folder.toFile())
+                        .directory(dir.toFile())
                         .redirectErrorStream(true)
-                        .redirectOutput(folder.resolve("out").toFile())
+                        .redirectOutput(dir.resolve("out").toFile())
                         .start();
         started.add(wrapper.toHandle());
         awaitFile("pid");
@@ -68,11 +68,11 @@ class LockSignalsTest {
     }
 
     private void awaitFile(String name) {
-        await(name + " exists", () -> Files.exists(folder.resolve(name)));
+        await(name + " exists", () -> Files.exists(dir.resolve(name)));
     }
 
     private String read(String name) throws IOException {
-        return Files.readString(folder.resolve(name)).strip();
+        return Files.readString(dir.resolve(name)).strip();
     }
 
     private static void signal(String name, long target) throws Exception {
@@ -95,7 +95,7 @@ class LockSignalsTest {
 
         awaitFile("cleaning");
         assertThat(acquire("1s")).isEqualTo(409);
-        Files.createFile(folder.resolve("go"));
+        Files.createFile(dir.resolve("go"));
         assertThat(wrapper.waitFor()).isEqualTo(128 + 15);
         assertThat(read("status")).isEqualTo("0");
         assertThat(acquire("0s")).isEqualTo(200);
@@ -110,7 +110,7 @@ class LockSignalsTest {
         }
 
         assertThat(acquire("5s")).isEqualTo(409);
-        Files.createFile(folder.resolve("go"));
+        Files.createFile(dir.resolve("go"));
         assertThat(wrapper.waitFor()).as(read("out")).isEqualTo(7);
         assertThat(acquire("0s")).isEqualTo(200);
     }

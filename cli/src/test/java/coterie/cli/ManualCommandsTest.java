@@ -41,7 +41,7 @@ class ManualCommandsTest {
 
     private static final String CITIES = "samples/cities.ndjson";
 
-    @TempDir private Path folder;
+    @TempDir private Path dir;
 
     private final List<Process> started = new ArrayList<>();
     private final Map<String, String> here = new LinkedHashMap<>();
@@ -123,11 +123,11 @@ class ManualCommandsTest {
         String page = Files.readString(ROOT.resolve("docs/other-languages.md"));
         String example = page.replaceFirst("(?s).*?```" + language + "\n(.*?)```.*", "$1");
         try (ClusterHere cluster =
-                new ClusterHere(folder.resolve("data"), 3, new SettingSources()).withOwnId()) {
+                new ClusterHere(dir.resolve("data"), 3, new SettingSources()).withOwnId()) {
             cluster.run(0, "put", "lists", "ann", "[\"milk\"]", "--json").printed();
             cluster.run(0, "put", "lists", "ann", "[\"rice\"]", "--json").printed();
             Files.writeString(
-                    folder.resolve(file), example.replace("http://127.0.0.1:8101", cluster.url(0)));
+                    dir.resolve(file), example.replace("http://127.0.0.1:8101", cluster.url(0)));
 
             assertThat(outputOf(program + " " + file)).isEqualTo("milk, rice, tea\n");
             assertThat(cluster.run(0, "get", "lists", "ann").printed().replace(" ", ""))
@@ -136,23 +136,23 @@ class ManualCommandsTest {
     }
 
     private void follow(String page) throws Exception {
-        Files.writeString(folder.resolve(".curlrc"), "silent\n");
+        Files.writeString(dir.resolve(".curlrc"), "silent\n");
         Files.writeString(
-                folder.resolve("coterie"),
+                dir.resolve("coterie"),
                 "#!/bin/sh\nexec '" + ROOT.resolve("coterie") + "' \"$@\"\n");
         Files.setPosixFilePermissions(
-                folder.resolve("coterie"), PosixFilePermissions.fromString("rwx------"));
+                dir.resolve("coterie"), PosixFilePermissions.fromString("rwx------"));
         // The launcher splits its options at blanks, which the archive's own path may have.
-        Files.copy(ArchivedClasses.ARCHIVE, folder.resolve("node.jsa"));
-        Files.createDirectory(folder.resolve("samples"));
-        Files.copy(ROOT.resolve(CITIES), folder.resolve(CITIES));
+        Files.copy(ArchivedClasses.ARCHIVE, dir.resolve("node.jsa"));
+        Files.createDirectory(dir.resolve("samples"));
+        Files.copy(ROOT.resolve(CITIES), dir.resolve(CITIES));
         List<Integer> ports = NodeUnderTest.freePorts(6);
-        here.put("/tmp/", folder + "/");
+        here.put("/tmp/", dir + "/");
         for (int node = 1; node <= 5; node++) {
             here.put("127.0.0.1:810" + node, "127.0.0.1:" + ports.get(node - 1));
         }
         here.put("127.0.0.1:9104", "127.0.0.1:" + ports.getLast());
-        Path said = folder.resolve("dev.txt");
+        Path said = dir.resolve("dev.txt");
         Process dev = start(dev(page, ports.getFirst()), said);
         ProcessCluster.await("dev is ready", () -> read(said).contains("ready http://"));
         peers().forEach(here::putIfAbsent);
@@ -187,7 +187,7 @@ class ManualCommandsTest {
         return peers;
     }
 
-    /** The step with the addresses and folders of this test. */
+    /** The step with the addresses and directories of this test. */
     private Step here(Step step) {
         String command = step.command();
         String shown = step.shown();
@@ -206,7 +206,7 @@ class ManualCommandsTest {
             ProcessCluster.await(
                     step.toString(), () -> step.isShownBy(read(said).substring(before)));
         } else if (step.command().startsWith("./coterie serve ")) {
-            Path output = folder.resolve("serve.txt");
+            Path output = dir.resolve("serve.txt");
             start(step.command(), output);
             ProcessCluster.await(step.toString(), () -> step.isShownBy(read(output)));
         } else if (step.command().equals("./coterie status")) {
@@ -219,16 +219,16 @@ class ManualCommandsTest {
     }
 
     private String outputOf(String command) {
-        Path output = folder.resolve("output.txt");
+        Path output = dir.resolve("output.txt");
         start(command, output).onExit().join();
         return read(output);
     }
 
-    /** Starts a line of shell in a folder that looks like the project's. */
+    /** Starts a line of shell in a directory that looks like the project's. */
     private Process start(String line, Path output) {
         ProcessBuilder shell =
                 new ProcessBuilder("/bin/sh", "-c", line)
-                        .directory(folder.toFile())
+                        .directory(dir.toFile())
                         .redirectErrorStream(true)
                         .redirectOutput(output.toFile());
         shell.environment().put("COTERIE_CLASSPATH", ArchivedClasses.CLASS_PATH);
@@ -236,7 +236,7 @@ class ManualCommandsTest {
         // The optimising compiler would take the cores from nodes that live for seconds.
         shell.environment()
                 .put("COTERIE_JAVA_OPTS", "-XX:TieredStopAtLevel=1 -XX:SharedArchiveFile=node.jsa");
-        shell.environment().put("CURL_HOME", folder.toString());
+        shell.environment().put("CURL_HOME", dir.toString());
         try {
             Process process = shell.start();
             started.add(process);

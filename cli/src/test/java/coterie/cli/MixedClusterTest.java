@@ -36,13 +36,13 @@ class MixedClusterTest {
     private final HttpClient http = HttpClient.newHttpClient();
     private final SortedMap<String, String> written = new TreeMap<>();
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     @Test
     void version010IsUpgradedNodeByNodeAndCanBeRolledBackUntilTheUpgradeIsFinal() throws Exception {
         String released = ReleasedBuild.classPath("0.1.0", "benchmarks/target/launcher/lib");
         try (ProcessCluster cluster =
-                new ProcessCluster(folder, 3, 4, "--anti-entropy.interval=30s")) {
+                new ProcessCluster(directory, 3, 4, "--anti-entropy.interval=30s")) {
             cluster.runs(0, released);
             cluster.runs(1, released);
             cluster.tells(2, "--upgrade.hold");
@@ -84,7 +84,7 @@ class MixedClusterTest {
     void version020IsUpgradedNodeByNodeAndCanBeRolledBack() throws Exception {
         String released = ReleasedBuild.classPath("0.2.0", "benchmarks/target/launcher/node");
         try (ProcessCluster cluster =
-                new ProcessCluster(folder, 3, 4, "--anti-entropy.interval=30s")) {
+                new ProcessCluster(directory, 3, 4, "--anti-entropy.interval=30s")) {
             for (int node = 0; node < 3; node++) {
                 cluster.runs(node, released);
             }
@@ -121,7 +121,7 @@ class MixedClusterTest {
     @Test
     void version020FollowsATokenRotationAndWritesNothingForIfMatchAny() throws Exception {
         String released = ReleasedBuild.classPath("0.2.0", "benchmarks/target/launcher/node");
-        try (ProcessCluster cluster = new ProcessCluster(folder, 3, 3)) {
+        try (ProcessCluster cluster = new ProcessCluster(directory, 3, 3)) {
             cluster.runs(0, released);
             cluster.runs(1, released);
             cluster.startAll();
@@ -141,7 +141,7 @@ class MixedClusterTest {
             String url = "--url=" + cluster.url(2);
             String first =
                     Ended.of("token", "create", "ops", "--role=admin", url).printed().strip();
-            Path file = Files.writeString(folder.resolve("token"), first);
+            Path file = Files.writeString(directory.resolve("token"), first);
             String second =
                     Ended.of("token", "rotate", "ops", url, "--token-file=" + file)
                             .printed()
@@ -170,10 +170,10 @@ class MixedClusterTest {
         NodeUnderTest before = Objects.requireNonNull(cluster.process(node));
         before.terminate();
         assertThat(before.exitStatus()).isZero();
-        load.goOn();
+        load.proceed();
         cluster.runs(node, classPath);
         cluster.start(node);
-        load.goOn();
+        load.proceed();
         writeThroughAll(cluster, "after " + written.size(), 0, 1, 2, 3);
     }
 

@@ -29,7 +29,7 @@ class NameResolutionTest {
 
     private final List<Integer> ports = NodeUnderTest.freePorts(3);
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     /** Closed by JUnit, so that a test that hangs leaves no process. */
     @AutoClose private NodeUnderTest node;
@@ -38,11 +38,11 @@ class NameResolutionTest {
         peerIsAt("127.0.0.1");
         node =
                 NodeUnderTest.start(
-                        folder,
-                        List.of("-Djdk.net.hosts.file=" + folder.resolve("hosts")),
+                        directory,
+                        List.of("-Djdk.net.hosts.file=" + directory.resolve("hosts")),
                         "serve",
                         "--id=n1",
-                        "--data=" + folder.resolve("data"),
+                        "--data=" + directory.resolve("data"),
                         "--storage.shards=1",
                         "--http=127.0.0.1:" + ports.get(0),
                         "--peer=127.0.0.1:" + ports.get(1),
@@ -51,8 +51,8 @@ class NameResolutionTest {
 
     private void peerIsAt(String address) throws IOException {
         Files.move(
-                Files.writeString(folder.resolve("next"), address + " n2.test\n"),
-                folder.resolve("hosts"),
+                Files.writeString(directory.resolve("next"), address + " n2.test\n"),
+                directory.resolve("hosts"),
                 ATOMIC_MOVE);
     }
 
@@ -60,9 +60,9 @@ class NameResolutionTest {
     void aNodeRespondsWhileItsResolverHangs() throws Exception {
         start();
         ApiClient api = new ApiClient(node.line().replace("ready ", ""));
-        Path pipe = folder.resolve("pipe");
+        Path pipe = directory.resolve("pipe");
         assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
-        Path hosts = Files.move(pipe, folder.resolve("hosts"), ATOMIC_MOVE);
+        Path hosts = Files.move(pipe, directory.resolve("hosts"), ATOMIC_MOVE);
 
         // Opening the pipe waits for a lookup, which then waits until the pipe is closed.
         try (OutputStream _ = Files.newOutputStream(hosts)) {

@@ -21,14 +21,14 @@ import java.util.stream.Stream;
 /** A process of its own that runs {@code coterie serve}. */
 final class NodeUnderTest implements AutoCloseable {
 
-    private static final long PATIENCE_SECONDS = 60;
+    private static final long TIMEOUT_SECONDS = 60;
     private static final int PORTS = 5_000;
 
     /**
      * Each of the three processes that run tests has its own range, with room for a dev cluster's
      * peers above it.
      */
-    private static final int LEAST_PORT =
+    private static final int MIN_PORT =
             switch (System.getProperty("coterie.fork", "")) {
                 case "fork-2" -> 20_000;
                 case "fork-3" -> 26_000;
@@ -51,17 +51,17 @@ final class NodeUnderTest implements AutoCloseable {
         this.out = process.inputReader(StandardCharsets.UTF_8);
     }
 
-    static NodeUnderTest start(Path folder, String... arguments) {
-        return start(folder, List.of(), arguments);
+    static NodeUnderTest start(Path directory, String... arguments) {
+        return start(directory, List.of(), arguments);
     }
 
     /** Starts one whose Java is told more. */
-    static NodeUnderTest start(Path folder, List<String> javaOptions, String... arguments) {
-        return start(folder, javaOptions, Map.of(), arguments);
+    static NodeUnderTest start(Path directory, List<String> javaOptions, String... arguments) {
+        return start(directory, javaOptions, Map.of(), arguments);
     }
 
     static NodeUnderTest start(
-            Path folder,
+            Path directory,
             List<String> javaOptions,
             Map<String, String> variables,
             String... arguments) {
@@ -70,7 +70,7 @@ final class NodeUnderTest implements AutoCloseable {
         command.add("coterie.cli.Main");
         command.addAll(List.of(arguments));
         try {
-            Path errors = Files.createTempFile(folder, "stderr", ".txt");
+            Path errors = Files.createTempFile(directory, "stderr", ".txt");
             ProcessBuilder builder = new ProcessBuilder(command);
             builder.environment().putAll(variables);
             Process process =
@@ -89,7 +89,7 @@ final class NodeUnderTest implements AutoCloseable {
      */
     static List<Integer> freePorts(int count) {
         while (true) {
-            int first = LEAST_PORT + Math.floorMod(nextPort.getAndAdd(count), PORTS - count);
+            int first = MIN_PORT + Math.floorMod(nextPort.getAndAdd(count), PORTS - count);
             List<Integer> ports = IntStream.range(first, first + count).boxed().toList();
             if (ports.stream().allMatch(NodeUnderTest::isFree)) {
                 return ports;
@@ -109,7 +109,7 @@ final class NodeUnderTest implements AutoCloseable {
     String line() {
         try {
             return CompletableFuture.supplyAsync(this::readLine)
-                    .get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+                    .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (Exception e) {
             throw new IllegalStateException("no line came; on standard error: " + errors(), e);
         }
@@ -170,7 +170,7 @@ final class NodeUnderTest implements AutoCloseable {
 
     int exitStatus() {
         try {
-            if (process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+            if (process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 copyLog();
                 return process.exitValue();
             }

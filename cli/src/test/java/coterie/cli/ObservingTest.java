@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("ci")
 class ObservingTest {
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     private static JsonNode explain(ClusterHere cluster, int node, Request request) {
         String header =
@@ -81,7 +81,7 @@ class ObservingTest {
                                 "http://127.0.0.1:"
                                         + collector.getAddress().getPort()
                                         + "/v1/traces");
-        try (ClusterHere cluster = new ClusterHere(folder, 4, traced)) {
+        try (ClusterHere cluster = new ClusterHere(directory, 4, traced)) {
             JsonNode list =
                     cluster.api(0).document("/v1/cluster/preference-list?bucket=b&key=private");
             int outside = number(list.at("/fallbacks/0"));
@@ -151,16 +151,16 @@ class ObservingTest {
 
     @Test
     void whatAnAdminDoesIsLoggedWithItsRequestAndWithoutSecrets() throws IOException {
-        String secret = "s".repeat(Secrets.LEAST_LENGTH);
-        Path audit = folder.resolve("audit.log");
+        String secret = "s".repeat(Secrets.MIN_LENGTH);
+        Path audit = directory.resolve("audit.log");
         List<Integer> ports = NodeUnderTest.freePorts(2);
-        String guard = "--secret-file=" + Files.writeString(folder.resolve("secret"), secret);
+        String guard = "--secret-file=" + Files.writeString(directory.resolve("secret"), secret);
         try (NodeUnderTest node =
                 NodeUnderTest.start(
-                        folder,
+                        directory,
                         "serve",
                         "--id=n1",
-                        "--data=" + folder.resolve("n1"),
+                        "--data=" + directory.resolve("n1"),
                         "--http=127.0.0.1:0",
                         "--cluster=n1=127.0.0.1:" + ports.get(0),
                         guard,
@@ -187,17 +187,17 @@ class ObservingTest {
             String[] join = {
                 "serve",
                 "--id=n2",
-                "--data=" + folder.resolve("n2"),
+                "--data=" + directory.resolve("n2"),
                 "--http=127.0.0.1:0",
                 "--peer=127.0.0.1:" + ports.get(1),
                 "--join=127.0.0.1:" + ports.get(0),
                 "--insecure"
             };
-            try (NodeUnderTest stranger = NodeUnderTest.start(folder, join)) {
+            try (NodeUnderTest stranger = NodeUnderTest.start(directory, join)) {
                 assertThat(stranger.line()).contains("cannot join", "--secret-file");
             }
             join[join.length - 1] = guard;
-            try (NodeUnderTest member = NodeUnderTest.start(folder, join)) {
+            try (NodeUnderTest member = NodeUnderTest.start(directory, join)) {
                 assertThat(
                                 new ApiClient(member.line().substring("ready ".length()))
                                         .get("/v1/node")
@@ -235,7 +235,8 @@ class ObservingTest {
     /** The node asks one of the two that stand still, and the other once that one is late. */
     @Test
     void anExplanationShowsTheHedgeOfARead() {
-        try (ProcessCluster cluster = new ProcessCluster(folder, 3, "--partitions=4").startAll()) {
+        try (ProcessCluster cluster =
+                new ProcessCluster(directory, 3, "--partitions=4").startAll()) {
             List<NodeUnderTest> others =
                     Stream.of(1, 2)
                             .map(node -> Objects.requireNonNull(cluster.process(node)))

@@ -26,7 +26,7 @@ class PausedNodeTest {
 
     private static final String TIMEOUT_MILLIS = "60000";
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     private static int write(ProcessCluster cluster, int node, int key) {
         return cluster.client(node)
@@ -40,7 +40,7 @@ class PausedNodeTest {
 
     @Test
     void writesThroughTheOthersGoOn() {
-        try (ProcessCluster cluster = new ProcessCluster(folder, NODES).startAll()) {
+        try (ProcessCluster cluster = new ProcessCluster(directory, NODES).startAll()) {
             for (int node = 0; node < NODES - 1; node++) {
                 int each = node;
                 await("it reaches the last", () -> cluster.reaches(each, NODES - 1));

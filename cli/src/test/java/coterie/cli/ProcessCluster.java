@@ -23,11 +23,11 @@ final class ProcessCluster implements AutoCloseable {
     /** More than one on any machine, so that what crosses between shards is tried everywhere. */
     private static final String SHARDS = "2";
 
-    private static final long PATIENCE_MILLIS = 120_000;
+    private static final long TIMEOUT_MILLIS = 120_000;
     private static final long BETWEEN_LOOKS_MILLIS = 100;
 
-    private final Path folder;
-    private final int founders;
+    private final Path directory;
+    private final int initialMembers;
     private final List<String> settings;
     private final List<Integer> http;
     private final List<Integer> peers;
@@ -40,17 +40,17 @@ final class ProcessCluster implements AutoCloseable {
     /**
      * @param settings flags for each node
      */
-    ProcessCluster(Path folder, int nodes, String... settings) {
-        this(folder, nodes, nodes, settings);
+    ProcessCluster(Path directory, int nodes, String... settings) {
+        this(directory, nodes, nodes, settings);
     }
 
     /**
-     * @param founders the first of the nodes; the others may join
+     * @param initialMembers the first of the nodes; the others may join
      * @param settings flags for each node
      */
-    ProcessCluster(Path folder, int founders, int nodes, String... settings) {
-        this.folder = folder;
-        this.founders = founders;
+    ProcessCluster(Path directory, int initialMembers, int nodes, String... settings) {
+        this.directory = directory;
+        this.initialMembers = initialMembers;
         this.settings = new ArrayList<>(List.of("--storage.shards", SHARDS));
         this.settings.addAll(List.of(settings));
         List<Integer> ports = NodeUnderTest.freePorts(2 * nodes);
@@ -93,14 +93,14 @@ final class ProcessCluster implements AutoCloseable {
     }
 
     private Path data(int node) {
-        return folder.resolve(id(node));
+        return directory.resolve(id(node));
     }
 
     ProcessCluster startAll() {
-        for (int node = 0; node < founders; node++) {
+        for (int node = 0; node < initialMembers; node++) {
             launch(node);
         }
-        for (int node = 0; node < founders; node++) {
+        for (int node = 0; node < initialMembers; node++) {
             awaitServing(node);
         }
         return this;
@@ -119,7 +119,7 @@ final class ProcessCluster implements AutoCloseable {
     /** Starts a founder, and waits for nothing. */
     void launch(int node) {
         List<String> cluster = new ArrayList<>();
-        for (int to = 0; to < founders; to++) {
+        for (int to = 0; to < initialMembers; to++) {
             cluster.add(id(to) + "=" + peer(to));
         }
         running[node] = launch(id(node), node, "--cluster", String.join(",", cluster));
@@ -130,7 +130,7 @@ final class ProcessCluster implements AutoCloseable {
         return "127.0.0.1:" + links[node].port();
     }
 
-    /** Has a node join through another; it may yet be refused. */
+    /** Has a node join through another; it may yet be rejected. */
     NodeUnderTest join(int node, int through, String... flags) {
         return joinAs(id(node), node, through, flags);
     }
@@ -138,7 +138,7 @@ final class ProcessCluster implements AutoCloseable {
     /** The same under another name. */
     NodeUnderTest joinAs(String id, int node, int through, String... flags) {
         List<String> how = new ArrayList<>(List.of("--advertise-peer", peer(node)));
-        // A link knows members by their handshakes, and does not bring questions.
+        // A link knows members by their handshakes, and does not bring requests.
         how.addAll(List.of("--join", "127.0.0.1:" + peers.get(through)));
         how.addAll(List.of(flags));
         NodeUnderTest process = launch(id, node, how.toArray(new String[0]));
@@ -156,7 +156,7 @@ final class ProcessCluster implements AutoCloseable {
         arguments.addAll(ownFlags.getOrDefault(node, List.of()));
         String classPath = classPaths.get(node);
         List<String> java = classPath == null ? List.of() : List.of("-cp", classPath);
-        return NodeUnderTest.start(folder, java, arguments.toArray(new String[0]));
+        return NodeUnderTest.start(directory, java, arguments.toArray(new String[0]));
     }
 
     private void awaitServing(int node) {
@@ -219,7 +219,7 @@ final class ProcessCluster implements AutoCloseable {
 
     /** Waits until it is so. Fails after a time that no sound cluster needs. */
     static void await(String what, BooleanSupplier isSo) {
-        long deadline = System.nanoTime() + PATIENCE_MILLIS * 1_000_000;
+        long deadline = System.nanoTime() + TIMEOUT_MILLIS * 1_000_000;
         while (!isSo.getAsBoolean()) {
             assertThat(System.nanoTime()).as("waiting until " + what).isLessThan(deadline);
             try {

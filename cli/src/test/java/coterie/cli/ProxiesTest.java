@@ -35,13 +35,13 @@ class ProxiesTest {
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 
-    @TempDir private static Path folder;
+    @TempDir private static Path directory;
 
     private static ClusterHere cluster;
 
     @BeforeAll
     static void start() throws Exception {
-        cluster = new ClusterHere(folder.resolve("data"), 3, new SettingSources()).withOwnId();
+        cluster = new ClusterHere(directory.resolve("data"), 3, new SettingSources()).withOwnId();
         for (int node = 0; node < 3; node++) {
             ApiClient api = cluster.api(node);
             ProcessCluster.await(
@@ -56,7 +56,7 @@ class ProxiesTest {
 
     private static ReverseProxy proxy(Setup setup) throws IOException {
         return new ReverseProxy(
-                setup, folder, List.of(cluster.url(0), cluster.url(1), cluster.url(2)));
+                setup, directory, List.of(cluster.url(0), cluster.url(1), cluster.url(2)));
     }
 
     private static HttpResponse<String> send(
@@ -117,7 +117,7 @@ class ProxiesTest {
             String transaction = "{\"keys\":[{\"bucket\":\"b\",\"key\":\"t\",\"text\":\"x\"}]}";
             assertThat(status("PUT", proxy.url() + "/v1/transactions/" + setup, transaction))
                     .isEqualTo(200);
-            Ended.of("backup", folder.resolve(setup + ".zip").toString(), "--url", proxy.url())
+            Ended.of("backup", directory.resolve(setup + ".zip").toString(), "--url", proxy.url())
                     .printed();
         }
     }
@@ -143,7 +143,7 @@ class ProxiesTest {
             Thread.startVirtualThread(lost);
             List<String> urls =
                     List.of("127.0.0.1:" + lossy.getLocalPort(), cluster.url(1), cluster.url(2));
-            try (ReverseProxy proxy = new ReverseProxy(setup, folder, urls)) {
+            try (ReverseProxy proxy = new ReverseProxy(setup, directory, urls)) {
                 String key = "/v1/strong/resent/" + setup;
 
                 assertThat(status("PUT", proxy.url() + key, "$", "If-None-Match: *"))

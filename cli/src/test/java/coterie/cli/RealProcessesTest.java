@@ -33,16 +33,16 @@ class RealProcessesTest {
     private static final int WRITERS = 4;
     private static final int WRITES_BETWEEN = 200;
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     private NodeUnderTest serve(int node, List<Integer> http, String cluster) {
         return NodeUnderTest.start(
-                folder,
+                directory,
                 "serve",
                 "--id",
                 "n" + (node + 1),
                 "--data",
-                folder.resolve("n" + (node + 1)).toString(),
+                directory.resolve("n" + (node + 1)).toString(),
                 "--http",
                 "127.0.0.1:" + http.get(node),
                 "--cluster",
@@ -137,9 +137,9 @@ class RealProcessesTest {
             while (client.get("/health/ready").status() == 200) {
                 Thread.onSpinWait();
             }
-            ApiClient.Answer refused = client.get("/v1/kv/b/k");
-            assertThat(refused.status()).isEqualTo(503);
-            assertThat(new String(refused.body(), StandardCharsets.UTF_8))
+            ApiClient.Answer rejected = client.get("/v1/kv/b/k");
+            assertThat(rejected.status()).isEqualTo(503);
+            assertThat(new String(rejected.body(), StandardCharsets.UTF_8))
                     .contains("not-ready", "draining");
             slow.getOutputStream().write(bytes("half"));
             assertThat(firstLine(slow)).isEqualTo("HTTP/1.1 204 No Content");
@@ -174,7 +174,7 @@ class RealProcessesTest {
     }
 
     @Test
-    void aFolderIsRefusedThatIsInUseOrBelongsElsewhere() {
+    void aDirectoryIsRejectedThatIsInUseOrBelongsElsewhere() {
         List<Integer> ports = NodeUnderTest.freePorts(4);
         String cluster = cluster(ports.subList(0, 1));
         try (NodeUnderTest first = serve(0, ports.subList(1, 2), cluster)) {
@@ -194,8 +194,8 @@ class RealProcessesTest {
     }
 
     @Test
-    void aDataFolderThatCannotBeUsedSaysWhy() throws IOException {
-        Path file = Files.writeString(folder.resolve("file"), "no folder");
+    void aDataDirectoryThatCannotBeUsedSaysWhy() throws IOException {
+        Path file = Files.writeString(directory.resolve("file"), "no folder");
         try (NodeUnderTest node = serveIn(file)) {
             assertThat(node.exitStatus()).isEqualTo(1);
             assertThat(node.errors())
@@ -215,7 +215,7 @@ class RealProcessesTest {
 
     @Test
     void aDamagedShardIsNamedAndEndsTheNodeWithOne() throws IOException {
-        Path data = folder.resolve("damaged");
+        Path data = directory.resolve("damaged");
         try (NodeUnderTest node = serveIn(data)) {
             assertThat(node.line()).startsWith("ready ");
             node.terminate();
@@ -232,7 +232,7 @@ class RealProcessesTest {
 
     private NodeUnderTest serveIn(Path data) {
         return NodeUnderTest.start(
-                folder,
+                directory,
                 "serve",
                 "--id",
                 "n1",

@@ -200,20 +200,20 @@ class RecordsTest {
         String german = line + "{\"name\":\"Zürich grüßt Köln und Düsseldorf für schöne Tage\"}\n";
         String russian =
                 line + "{\"name\":\"Москва столица России, а это обычный русский текст\"}\n";
-        assertRefused(
+        assertRejected(
                 german.getBytes(Charset.forName("windows-1252")), "2, column 11", "WINDOWS-1252");
-        assertRefused(
+        assertRejected(
                 russian.getBytes(Charset.forName("windows-1251")), "2, column 10", "WINDOWS-1251");
-        assertRefused(
+        assertRejected(
                 "{\"a\":\"Zürich\"}".getBytes(StandardCharsets.ISO_8859_1),
                 "1, column 8",
                 "WINDOWS-1252");
         String nul = line + "{\"a\":\"\u0000\"}";
-        assertRefused(nul.getBytes(StandardCharsets.UTF_8), "2, column 7", "NUL");
-        assertRefused(new byte[] {'P', 'K', 3, 4, 20, 0}, "not text", "ZIP");
+        assertRejected(nul.getBytes(StandardCharsets.UTF_8), "2, column 7", "NUL");
+        assertRejected(new byte[] {'P', 'K', 3, 4, 20, 0}, "not text", "ZIP");
     }
 
-    private static void assertRefused(byte[] file, String... said) {
+    private static void assertRejected(byte[] file, String... said) {
         assertThatThrownBy(() -> all(slow(file), null))
                 .isInstanceOf(CharConversionException.class)
                 .message()

@@ -19,14 +19,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Five nodes over real sockets, of which three die for good. */
+/** Five nodes over real sockets, of which three die permanently. */
 @Timeout(180)
 @Tag("ci")
 class RecoverTest {
 
     private static final String BUCKET = "/v1/buckets/carts";
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     private LocalCluster cluster;
 
@@ -40,7 +40,7 @@ class RecoverTest {
                             throw new IllegalStateException(broken);
                         });
         int port = NodeUnderTest.freePorts(5).getFirst();
-        cluster = new LocalCluster(5, port, folder, Settings.defaults(), host);
+        cluster = new LocalCluster(5, port, directory, Settings.defaults(), host);
         cluster.start();
     }
 
@@ -54,7 +54,7 @@ class RecoverTest {
     }
 
     private String data(int node) {
-        return folder.resolve("n" + node).toString();
+        return directory.resolve("n" + node).toString();
     }
 
     private ApiClient client(int node) {
@@ -101,7 +101,7 @@ class RecoverTest {
         assertThat(Ended.of("recover", "--data", data(1)).err()).contains("is in use");
         cluster.kill(id(1));
         cluster.kill(id(2));
-        String file = folder.resolve("n2.agreement").toString();
+        String file = directory.resolve("n2.agreement").toString();
         assertThat(Ended.of("recover", "--data", data(2), "--export", file).status()).isZero();
         Ended shown = Ended.of("recover", "--data", data(1), "--with", file);
         assertThat(shown.status()).as(shown.err()).isZero();
@@ -112,7 +112,7 @@ class RecoverTest {
                 .contains("the cluster is " + clusterId, "nothing was changed");
         Ended done = Ended.of("recover", "--data", data(1), "--with", file, "--confirm", clusterId);
         assertThat(done.status()).as(done.err()).isZero();
-        assertThat(folder.resolve("n1")).isDirectoryContaining("glob:**.before-2*");
+        assertThat(directory.resolve("n1")).isDirectoryContaining("glob:**.before-2*");
 
         cluster.start(id(1));
         cluster.start(id(2));
@@ -134,38 +134,38 @@ class RecoverTest {
     }
 
     @Test
-    void whatDoesNotGoTogetherIsRefusedAndChangesNothing() throws Exception {
+    void whatDoesNotGoTogetherIsRejectedAndChangesNothing() throws Exception {
         loseThree();
         cluster.stop();
-        String agreement = "coterie.agreement";
-        byte[] before = Files.readAllBytes(Path.of(data(1), agreement));
-        String file = folder.resolve("n2.agreement").toString();
+        String metadataLog = "coterie.agreement";
+        byte[] before = Files.readAllBytes(Path.of(data(1), metadataLog));
+        String file = directory.resolve("n2.agreement").toString();
         Ended.of("recover", "--data", data(2), "--export", file);
 
-        refused("is a majority", "--data", data(1), "--data", data(2), "--data", data(3));
-        refused("belongs to n2, and so does", "--data", data(2), "--with", file);
-        refused("there is no directory", "--data", data(9));
-        refused(
+        rejected("is a majority", "--data", data(1), "--data", data(2), "--data", data(3));
+        rejected("belongs to n2, and so does", "--data", data(2), "--with", file);
+        rejected("there is no directory", "--data", data(9));
+        rejected(
                 "is not a data directory",
                 "--data",
-                Files.createDirectory(folder.resolve("e")) + "");
-        refused("there is no file", "--data", data(1), "--with", file + ".not");
-        refused("is not a file", "--data", data(1), "--with", data(2));
+                Files.createDirectory(directory.resolve("e")) + "");
+        rejected("there is no file", "--data", data(1), "--with", file + ".not");
+        rejected("is not a file", "--data", data(1), "--with", data(2));
         byte[] bytes = Files.readAllBytes(Path.of(file));
         bytes[bytes.length - 1] ^= 1;
         Files.write(Path.of(file), bytes);
-        refused("is corrupt", "--data", data(1), "--with", file);
-        Files.copy(Path.of(data(2), agreement), Path.of(file + "2"));
-        refused("was not written by recover --export", "--data", data(1), "--with", file + "2");
+        rejected("is corrupt", "--data", data(1), "--with", file);
+        Files.copy(Path.of(data(2), metadataLog), Path.of(file + "2"));
+        rejected("was not written by recover --export", "--data", data(1), "--with", file + "2");
         assertThat(Ended.of("recover").status()).isEqualTo(2);
         assertThat(
                         Ended.of("recover", "--data", data(1), "--export", file, "--with", file)
                                 .status())
                 .isEqualTo(2);
-        assertThat(Files.readAllBytes(Path.of(data(1), agreement))).isEqualTo(before);
+        assertThat(Files.readAllBytes(Path.of(data(1), metadataLog))).isEqualTo(before);
     }
 
-    private static void refused(String why, String... arguments) {
+    private static void rejected(String why, String... arguments) {
         String[] all = new String[arguments.length + 1];
         all[0] = "recover";
         System.arraycopy(arguments, 0, all, 1, arguments.length);

@@ -33,7 +33,7 @@ class ReleasedVersionsTest {
 
     private static final List<String> BUCKETS = List.of("cities", "notes", "hinted", "lww");
 
-    @TempDir private Path folder;
+    @TempDir private Path dir;
 
     private final Queue<Throwable> crashes = new ConcurrentLinkedQueue<>();
     private final List<LocalCluster> clusters = new ArrayList<>();
@@ -54,7 +54,7 @@ class ReleasedVersionsTest {
     void dataDirectoriesOfVersion010OpenWhole() throws Exception {
         unpack("0.1.0");
         SortedMap<String, SortedSet<String>> expected = new TreeMap<>();
-        for (String line : Files.readAllLines(folder.resolve("expected.jsonl"))) {
+        for (String line : Files.readAllLines(dir.resolve("expected.jsonl"))) {
             JsonNode record = KeyPages.parse(line.getBytes(StandardCharsets.UTF_8));
             SortedSet<String> siblings = new TreeSet<>();
             record.path("siblings").forEach(sibling -> siblings.add(told(sibling, "value")));
@@ -80,7 +80,7 @@ class ReleasedVersionsTest {
     void dataDirectoriesOfVersion020OpenWhole() throws Exception {
         unpack("0.2.0");
 
-        ExpectedContents expected = new ExpectedContents(folder, start("data"));
+        ExpectedContents expected = new ExpectedContents(dir, start("data"));
 
         expected.assertAllValues();
         expected.assertVersionsTokensAndLocks();
@@ -92,12 +92,12 @@ class ReleasedVersionsTest {
         List<String> nodes = List.of("n1", "n2", "n3");
         for (String node : nodes) {
             List<String> command = new ArrayList<>(List.of("restore", "--whole-cluster"));
-            command.addAll(List.of("--id", node, "--data", folder + "/restored/" + node));
-            nodes.forEach(backup -> command.add(folder + "/" + backup + ".zip"));
+            command.addAll(List.of("--id", node, "--data", dir + "/restored/" + node));
+            nodes.forEach(backup -> command.add(dir + "/" + backup + ".zip"));
             Ended.of(command.toArray(String[]::new)).printed();
         }
 
-        ExpectedContents expected = new ExpectedContents(folder, start("restored"));
+        ExpectedContents expected = new ExpectedContents(dir, start("restored"));
 
         expected.assertValuesAtBackup();
         expected.assertVersionsTokensAndLocks();
@@ -108,9 +108,9 @@ class ReleasedVersionsTest {
         unpack("0.2.0");
         List<String> urls = start("imported");
 
-        Ended.of("import-all", folder + "/dump", "--url", urls.getFirst()).printed();
+        Ended.of("import-all", dir + "/dump", "--url", urls.getFirst()).printed();
 
-        new ExpectedContents(folder, urls).assertValuesAtBackup();
+        new ExpectedContents(dir, urls).assertValuesAtBackup();
     }
 
     /** Starts three nodes on the directory, and returns their URLs. */
@@ -119,7 +119,7 @@ class ReleasedVersionsTest {
                 new LocalCluster(
                         3,
                         NodeUnderTest.freePorts(3).getFirst(),
-                        folder.resolve(directory),
+                        dir.resolve(directory),
                         Settings.defaults(),
                         new ProcessShare(1, "test", crashes::add));
         clusters.add(cluster);
@@ -133,7 +133,7 @@ class ReleasedVersionsTest {
             for (ZipEntry entry = files.getNextEntry();
                     entry != null;
                     entry = files.getNextEntry()) {
-                Path file = folder.resolve(entry.getName());
+                Path file = dir.resolve(entry.getName());
                 Files.createDirectories(Objects.requireNonNull(file.getParent()));
                 Files.copy(files, file);
             }

@@ -25,7 +25,7 @@ class RepairProcessesTest {
 
     private static final int CLIENTS = 16;
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     private static String path(int key) {
         return "/v1/kv/repair/k" + key;
@@ -112,7 +112,7 @@ class RepairProcessesTest {
     }
 
     private void missAndCatchUp(int writes) {
-        try (ProcessCluster cluster = new ProcessCluster(folder, 3).startAll()) {
+        try (ProcessCluster cluster = new ProcessCluster(directory, 3).startAll()) {
             write(cluster.client(0), "before", 100);
             cluster.kill(2);
             write(cluster.client(0), "during", writes);
@@ -135,7 +135,7 @@ class RepairProcessesTest {
     @Test
     void bothSidesOfACutTakeWritesAndEveryReplicaHasThemAllOnceItIsHealed() {
         int keys = 400;
-        try (ProcessCluster cluster = new ProcessCluster(folder, 4).startAll()) {
+        try (ProcessCluster cluster = new ProcessCluster(directory, 4).startAll()) {
             cluster.cutAfter(2);
             await(
                     "each side knows that it is alone",
@@ -172,19 +172,19 @@ class RepairProcessesTest {
     }
 
     @Test
-    void aReplicaThatLostItsFolderHasEverythingAgainOnceItIsVerified() {
+    void aReplicaThatLostItsDirectoryHasEverythingAgainOnceItIsVerified() {
         wipeAndCompare(3_000);
     }
 
     @Test
     @Tag("long")
     @Tag("processes")
-    void aReplicaThatLostItsFolderHasEverythingAgainAmongManyKeys() {
+    void aReplicaThatLostItsDirectoryHasEverythingAgainAmongManyKeys() {
         wipeAndCompare(100_000);
     }
 
     private void wipeAndCompare(int keys) {
-        try (ProcessCluster cluster = new ProcessCluster(folder, 3).startAll()) {
+        try (ProcessCluster cluster = new ProcessCluster(directory, 3).startAll()) {
             write(cluster.client(0), "kept", keys);
             cluster.kill(1);
             cluster.wipe(1);

@@ -57,7 +57,7 @@ final class ReverseProxy implements AutoCloseable {
     private final Process process;
 
     ReverseProxy(Setup setup, Path parent, List<String> urls) throws IOException {
-        Path folder = Files.createTempDirectory(parent, "proxy");
+        Path directory = Files.createTempDirectory(parent, "proxy");
         String text =
                 switch (setup) {
                     case USUAL_NGINX -> NGINX_MAIN.formatted(USUAL_NGINX);
@@ -73,7 +73,7 @@ final class ReverseProxy implements AutoCloseable {
                 .as("every address is on loopback")
                 .doesNotContain("10.0.0.")
                 .contains("127.0.0.1:" + port);
-        String file = Files.writeString(folder.resolve("proxy.conf"), text).toString();
+        String file = Files.writeString(directory.resolve("proxy.conf"), text).toString();
         List<String> command =
                 setup == Setup.USUAL_NGINX || setup == Setup.DOCUMENTED_NGINX
                         ? List.of(
@@ -81,11 +81,11 @@ final class ReverseProxy implements AutoCloseable {
                                 "-e",
                                 "stderr",
                                 "-p",
-                                folder.toString(),
+                                directory.toString(),
                                 "-c",
                                 file)
                         : List.of(Browser.onPath("haproxy").getPath(), "-db", "-f", file);
-        Path log = folder.resolve("log");
+        Path log = directory.resolve("log");
         process =
                 new ProcessBuilder(command)
                         .redirectErrorStream(true)

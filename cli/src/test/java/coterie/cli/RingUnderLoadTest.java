@@ -21,11 +21,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("ci")
 class RingUnderLoadTest {
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     /** Three nodes that have met, and hold nothing that was not compared: a disk begins so. */
     private ProcessCluster cluster(int nodes) {
-        ProcessCluster cluster = new ProcessCluster(folder, 3, nodes).startAll();
+        ProcessCluster cluster = new ProcessCluster(directory, 3, nodes).startAll();
         for (int node = 0; node < 3; node++) {
             int each = node;
             await(
@@ -43,7 +43,7 @@ class RingUnderLoadTest {
         assertThat(status).as(path).isEqualTo(202);
     }
 
-    /** Whether all of these nodes know that nothing is under way and go by as many members. */
+    /** Whether all of these nodes know that nothing is in progress and go by as many members. */
     private static boolean isSettled(ProcessCluster cluster, int members, int... nodes) {
         for (int node : nodes) {
             JsonNode seen = cluster.document(node, "/v1/cluster");

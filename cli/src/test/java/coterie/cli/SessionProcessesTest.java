@@ -36,7 +36,7 @@ class SessionProcessesTest {
                     "Accept",
                     ApiClient.OBJECT_DOCUMENT);
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     private final SessionHistory history = new SessionHistory();
     private final SplittableRandom random = new SplittableRandom(23);
@@ -44,7 +44,7 @@ class SessionProcessesTest {
     @Test
     void noneGoesBackThroughCutsKillsAndChangesOfN() {
         try (ProcessCluster cluster =
-                new ProcessCluster(folder, NODES, "--hints.enabled", "false").startAll()) {
+                new ProcessCluster(directory, NODES, "--hints.enabled", "false").startAll()) {
 
             setN(cluster, 3);
             wander(cluster);

@@ -30,10 +30,11 @@ class SoakTest {
     private static final Duration DURATION = Duration.ofMinutes(Long.getLong("soak.minutes", 15));
 
     @Test
-    void noPromiseIsBrokenAndNothingLeaks(@TempDir Path folder) throws Exception {
+    void noPromiseIsBrokenAndNothingLeaks(@TempDir Path directory) throws Exception {
         RandomGenerator random = new SplittableRandom(Long.getLong("soak.seed", 1));
         try (ProcessCluster cluster =
-                        new ProcessCluster(folder, NODES, "--anti-entropy.interval=1m").startAll();
+                        new ProcessCluster(directory, NODES, "--anti-entropy.interval=1m")
+                                .startAll();
                 Load load =
                         new Load(
                                 new Canary(
@@ -50,7 +51,7 @@ class SoakTest {
                 while (System.nanoTime() - end < 0) {
                     faults.merge(strike(cluster, random), 1, Integer::sum);
                     for (int i = 0; i < 5; i++) {
-                        load.goOn();
+                        load.proceed();
                     }
                 }
                 footprints.add(Objects.requireNonNull(cluster.process(0)).footprint());

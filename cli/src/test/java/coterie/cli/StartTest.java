@@ -29,14 +29,14 @@ class StartTest {
     /** Two pages, of which LMDB reads one to open a file at all. */
     private static final int LMDB_HEAD_BYTES = 8192;
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     @Test
     void aNodeSaysWhichPortTheSystemHasChosen() {
         String peer = "127.0.0.1:" + NodeUnderTest.freePorts(1).getFirst();
         try (NodeUnderTest node =
                 NodeUnderTest.start(
-                        folder,
+                        directory,
                         "serve",
                         "--id",
                         "n1",
@@ -45,7 +45,7 @@ class StartTest {
                         "--http",
                         "127.0.0.1:0",
                         "--data",
-                        folder.resolve("data").toString())) {
+                        directory.resolve("data").toString())) {
             String ready = node.line();
             assertThat(ready).matches("ready " + CHOSEN);
             String url = ready.substring("ready ".length());
@@ -58,14 +58,14 @@ class StartTest {
     void aClusterSaysWhichPortsItHasChosen() {
         try (NodeUnderTest cluster =
                 NodeUnderTest.start(
-                        folder,
+                        directory,
                         "dev",
                         "--nodes",
                         "2",
                         "--http-port",
                         "0",
                         "--data",
-                        folder.resolve("cluster").toString())) {
+                        directory.resolve("cluster").toString())) {
             String ready = cluster.line();
             assertThat(ready).matches("ready " + CHOSEN + " " + CHOSEN);
             assertThat(Ended.of("keys", "b", "--url", ready.split(" ", -1)[2]).status()).isZero();
@@ -81,10 +81,10 @@ class StartTest {
                             throw new IllegalStateException(broken);
                         });
         int port = NodeUnderTest.freePorts(1).getFirst();
-        return new LocalCluster(1, port, folder, Settings.defaults(), host);
+        return new LocalCluster(1, port, directory, Settings.defaults(), host);
     }
 
-    /** Those in the folder that this process has open; none where the system does not tell. */
+    /** Those in the directory that this process has open; none where the system does not tell. */
     private List<Path> openFiles() throws IOException {
         Path all = Path.of("/proc/self/fd");
         List<Path> open = new ArrayList<>();
@@ -97,23 +97,23 @@ class StartTest {
                 return openFiles();
             }
         }
-        open.removeIf(file -> !file.startsWith(folder));
+        open.removeIf(file -> !file.startsWith(directory));
         return open;
     }
 
     @Test
-    void aStartThatFailsLetsTheDataFolderGo() throws Exception {
+    void aStartThatFailsLetsTheDataDirectoryGo() throws Exception {
         LocalCluster first = cluster();
         first.start();
         first.stop();
-        Path last = folder.resolve("n1/shard-1/data.mdb");
+        Path last = directory.resolve("n1/shard-1/data.mdb");
         byte[] sound = Files.readAllBytes(last);
         for (int soundBytes : new int[] {0, LMDB_HEAD_BYTES}) {
             Files.write(last, Arrays.copyOf(Arrays.copyOf(sound, soundBytes), sound.length));
             assertThatThrownBy(() -> cluster().start()).hasMessageContaining("shard-1");
         }
         Files.write(last, sound);
-        Path noLog = Files.createDirectory(folder.resolve("n1/shard-1/log-9"));
+        Path noLog = Files.createDirectory(directory.resolve("n1/shard-1/log-9"));
         assertThatThrownBy(() -> cluster().start()).hasMessageContaining("log-9");
         assertThat(openFiles()).isEmpty();
 

@@ -39,12 +39,12 @@ final class StoppedNodesTest {
 
     private static final Key KEY = Key.of("b", new byte[] {'k'});
     private static final String PATH = "/v1/kv/b/k";
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(20);
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     /** More than the sockets between a node and its client hold. */
     private static final int LONG_BYTES = 20 << 20;
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     @Test
     void nobodyKeepsANodeThatHasStoppedOrWasKilled() throws Exception {
@@ -56,7 +56,7 @@ final class StoppedNodesTest {
         ProcessShare host = new ProcessShare(1, "test", _ -> {});
         int port = NodeUnderTest.freePorts(1).getFirst();
         LocalCluster cluster =
-                new LocalCluster(1, port, folder.resolve(name), Settings.defaults(), host);
+                new LocalCluster(1, port, directory.resolve(name), Settings.defaults(), host);
         cluster.start();
         WeakReference<Object> store =
                 new WeakReference<>(
@@ -78,7 +78,7 @@ final class StoppedNodesTest {
                 new LocalCluster(
                         1,
                         port,
-                        folder.resolve("sending"),
+                        directory.resolve("sending"),
                         settings,
                         new ProcessShare(1, "test", _ -> {}));
         cluster.start();
@@ -112,7 +112,7 @@ final class StoppedNodesTest {
                 new LocalCluster(
                         1,
                         port,
-                        folder.resolve("failing"),
+                        directory.resolve("failing"),
                         Settings.defaults(),
                         new ProcessShare(1, "test", broken::add));
         cluster.start();
@@ -122,11 +122,11 @@ final class StoppedNodesTest {
         IllegalStateException ofTheShard = new IllegalStateException("on purpose");
         store(cluster)
                 .get(
-                        new GetRequest(KEY, null, null, null, null, PATIENCE_NANOS),
+                        new GetRequest(KEY, null, null, null, null, TIMEOUT_NANOS),
                         _ -> {
                             throw ofTheShard;
                         });
-        assertThat(broken.poll(PATIENCE_NANOS, TimeUnit.NANOSECONDS)).isSameAs(ofTheShard);
+        assertThat(broken.poll(TIMEOUT_NANOS, TimeUnit.NANOSECONDS)).isSameAs(ofTheShard);
         cluster.stop();
     }
 
@@ -150,7 +150,7 @@ final class StoppedNodesTest {
         CompletableFuture<WriteOutcome> outcome = new CompletableFuture<>();
         store(cluster)
                 .put(
-                        new PutRequest(KEY, value, null, null, null, null, PATIENCE_NANOS),
+                        new PutRequest(KEY, value, null, null, null, null, TIMEOUT_NANOS),
                         outcome::complete);
         assertThat(outcome.get()).isInstanceOf(WriteOutcome.Written.class);
     }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The commands with {@code --strong}, run against a server that has strong keys in memory. */
 class StrongCommandsTest {
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     @AutoClose private final ApiServer api = new ApiServer(3, new FakeStrongKeys());
 
@@ -77,14 +77,15 @@ class StrongCommandsTest {
 
     @Test
     void whatIsExportedIsImportedIntoEitherKeySpace() throws IOException {
-        Path pretty = Files.writeString(folder.resolve("pretty"), " {\"n\": 1.10,\n \"x\": []}\n");
+        Path pretty =
+                Files.writeString(directory.resolve("pretty"), " {\"n\": 1.10,\n \"x\": []}\n");
         strong("put", "from", "pretty", "@" + pretty, "--json");
         strong("put", "from", "text", "grüße");
         strong("put", "from", "%FF%00", "odd key");
         Ended exported = strong("export", "from");
         assertThat(exported.err()).isEmpty();
         assertThat(exported.out().lines()).hasSize(3);
-        String file = Files.writeString(folder.resolve("lines"), exported.out()).toString();
+        String file = Files.writeString(directory.resolve("lines"), exported.out()).toString();
 
         assertThat(strong("import", "to", file).err())
                 .isEqualTo("imported 3: 3 stored, 0 unchanged\n");
@@ -98,10 +99,10 @@ class StrongCommandsTest {
     }
 
     @Test
-    void aLineOfSiblingsIsRefusedAndOneOfADeleteDeletes() throws IOException {
+    void aLineOfSiblingsIsRejectedAndOneOfADeleteDeletes() throws IOException {
         run("put", "b", "s", "one");
         run("put", "b", "s", "two");
-        Path siblings = Files.writeString(folder.resolve("siblings"), run("export", "b").out());
+        Path siblings = Files.writeString(directory.resolve("siblings"), run("export", "b").out());
         assertThat(strong("import", "b", siblings.toString()))
                 .isEqualTo(
                         new Ended(
@@ -113,7 +114,7 @@ class StrongCommandsTest {
         strong("put", "b", "gone", "x");
         Path gone =
                 Files.writeString(
-                        folder.resolve("gone"),
+                        directory.resolve("gone"),
                         "{\"key\":\"gone\",\"siblings\":[{\"deleted\":true}]}\n".repeat(2));
         assertThat(strong("import", "b", gone.toString()).err())
                 .isEqualTo("imported 2: 1 stored, 1 unchanged\n");

@@ -28,7 +28,7 @@ class StrongProcessesTest {
     private static final int ANSWERS = 150;
     private static final int TRANSFERS = 15;
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     private static String run(ProcessCluster cluster, int node, String... arguments) {
         Ended ended =
@@ -78,7 +78,7 @@ class StrongProcessesTest {
 
     @Test
     void historiesAreLinearizableAndTheBankBalancesThroughKillsPausesAndCuts() throws Exception {
-        try (ProcessCluster cluster = new ProcessCluster(folder, NODES).startAll()) {
+        try (ProcessCluster cluster = new ProcessCluster(directory, NODES).startAll()) {
             trouble(cluster, 1);
         }
     }
@@ -87,7 +87,7 @@ class StrongProcessesTest {
     @Tag("long")
     @Tag("processes")
     void historiesAreLinearizableThroughManyOfThem() throws Exception {
-        try (ProcessCluster cluster = new ProcessCluster(folder, NODES).startAll()) {
+        try (ProcessCluster cluster = new ProcessCluster(directory, NODES).startAll()) {
             trouble(cluster, 9);
         }
     }
@@ -95,10 +95,10 @@ class StrongProcessesTest {
     @Test
     void aHolderThatStoodStillForLongerThanItsTtlCannotWrite() {
         try (ProcessCluster cluster =
-                        new ProcessCluster(folder, 1, "--strong.copies", "5").startAll();
+                        new ProcessCluster(directory, 1, "--strong.copies", "5").startAll();
                 NodeUnderTest holder =
                         NodeUnderTest.start(
-                                folder,
+                                directory,
                                 "lock",
                                 "job",
                                 "--ttl",
@@ -135,13 +135,13 @@ class StrongProcessesTest {
         }
     }
 
-    /** The manual's way out where two of three machines are gone for good. */
+    /** The manual's way out where two of three machines are gone permanently. */
     @Test
     @Tag("long")
     @Tag("processes")
     void theLastReplicaServesAgainOnceTheLossIsAccepted() {
         try (ProcessCluster cluster =
-                new ProcessCluster(folder, NODES, "--ring.lease", "2s").startAll()) {
+                new ProcessCluster(directory, NODES, "--ring.lease", "2s").startAll()) {
             assertThat(put(cluster.client(0), "first", Map.of())).isEqualTo(204);
             for (int node = 0; node < NODES; node++) {
                 int each = node;
@@ -157,7 +157,7 @@ class StrongProcessesTest {
                             Ended.of(
                                             "recover",
                                             "--data",
-                                            folder.resolve("n1").toString(),
+                                            directory.resolve("n1").toString(),
                                             "--confirm",
                                             id)
                                     .status())

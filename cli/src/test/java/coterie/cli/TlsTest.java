@@ -44,19 +44,19 @@ class TlsTest {
 
     private static final String HELD_BYTES = "coterie_http_held_bytes";
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
     private final Authority nodes = Authority.named("nodes");
     private final Authority clients = Authority.named("clients");
 
     TlsTest() throws Exception {}
 
     private String file(String name) {
-        return folder.resolve(name).toString();
+        return directory.resolve(name).toString();
     }
 
     private void write(String name, X509Bundle bundle) throws IOException {
-        Files.writeString(folder.resolve(name + ".pem"), bundle.getCertificatePathPEM());
-        Files.writeString(folder.resolve(name + ".key"), bundle.getPrivateKeyPEM());
+        Files.writeString(directory.resolve(name + ".pem"), bundle.getCertificatePathPEM());
+        Files.writeString(directory.resolve(name + ".key"), bundle.getPrivateKeyPEM());
     }
 
     private SettingSources settings() throws Exception {
@@ -93,12 +93,12 @@ class TlsTest {
     @Test
     void tokensAndCertificatesHaveTheirRolesOnAllNodesAlsoAfterARenewalAndARestart()
             throws Exception {
-        try (ClusterHere cluster = new ClusterHere(folder, 3, settings())) {
+        try (ClusterHere cluster = new ClusterHere(directory, 3, settings())) {
             String ca = "--ca=" + file("ca.pem");
             assertThat(cluster.run(0, "status").err())
                     .contains("unreachable", "not issued by a trusted CA");
             String token = cluster.run(0, "token", "create", "root", "--role=admin", ca).printed();
-            String root = "--token-file=" + Files.writeString(folder.resolve("token"), token);
+            String root = "--token-file=" + Files.writeString(directory.resolve("token"), token);
             cluster.run(
                             0,
                             "token",
@@ -144,7 +144,7 @@ class TlsTest {
                     .contains("shop  certificate  write:carts");
             Coterie client =
                     Coterie.builder(cluster.url(2))
-                            .trust(folder.resolve("ca.pem"))
+                            .trust(directory.resolve("ca.pem"))
                             .token(token)
                             .build();
             assertThat(client.bucket("carts", Codec.TEXT, String::concat).get("k").join().value())
@@ -187,7 +187,9 @@ class TlsTest {
             throws Exception {
         ApiClient client =
                 new ApiClient(
-                        ApiClient.builder(cluster.url(0)).trust(folder.resolve("ca.pem")).build());
+                        ApiClient.builder(cluster.url(0))
+                                .trust(directory.resolve("ca.pem"))
+                                .build());
         await(
                 name + " is right",
                 () ->
@@ -198,7 +200,7 @@ class TlsTest {
 
     @Test
     void anUnfinishedHandshakeCountsAsAHead() throws Exception {
-        try (ClusterHere cluster = new ClusterHere(folder, 1, settings());
+        try (ClusterHere cluster = new ClusterHere(directory, 1, settings());
                 Socket slow =
                         new Socket(
                                 InetAddress.getLoopbackAddress(),
@@ -214,7 +216,7 @@ class TlsTest {
     @Test
     void anUnfinishedHeadOfHttp2IsCutOffAndAFinishedOneHoldsNothing() throws Exception {
         try (ClusterHere cluster =
-                        new ClusterHere(folder, 1, settings().flag(Setting.SLOW_TIMEOUT, "2s"));
+                        new ClusterHere(directory, 1, settings().flag(Setting.SLOW_TIMEOUT, "2s"));
                 HttpClient http = HttpClient.newBuilder().sslContext(trusting()).build();
                 Socket slow =
                         new Socket(
@@ -239,7 +241,7 @@ class TlsTest {
     @Test
     void theOlderVersionMayBeAllowedAndPlainTextNever() throws Exception {
         try (ClusterHere cluster =
-                new ClusterHere(folder, 1, settings().flag(Setting.TLS_MIN_VERSION, "1.2"))) {
+                new ClusterHere(directory, 1, settings().flag(Setting.TLS_MIN_VERSION, "1.2"))) {
             assertThat(Ended.of("status", "--url", cluster.url(0).replace("https", "http")).err())
                     .startsWith("unreachable");
             assertThat(shown(cluster.url(0), "TLSv1.2"))
@@ -248,13 +250,13 @@ class TlsTest {
     }
 
     @Test
-    void filesThatDoNotFitAreRefusedAtTheStartAndPassedOverLater() throws Exception {
+    void filesThatDoNotFitAreRejectedAtTheStartAndPassedOverLater() throws Exception {
         Certificates.Source source =
                 Objects.requireNonNull(Settings.from(settings()).security().tls());
         NodeId n1 = new NodeId("n1");
         CertificateRenewal renewal = new CertificateRenewal(source, n1);
         PeerGuard.Tls before = renewal.forPeers();
-        Consumer<String> assertRefused =
+        Consumer<String> assertRejected =
                 why -> {
                     assertThat(renewal.renew()).isFalse();
                     assertThatThrownBy(() -> Certificates.read(source, n1))
@@ -262,14 +264,14 @@ class TlsTest {
                 };
 
         Files.writeString(source.key(), nodes.sign("n1").getPrivateKeyPEM());
-        assertRefused.accept("not the key");
+        assertRejected.accept("not the key");
         write("node", nodes.sign("n9"));
-        assertRefused.accept("must have n1");
+        assertRejected.accept("must have n1");
         write("node", clients.sign("n1"));
-        assertRefused.accept("signed by");
+        assertRejected.accept("signed by");
         write("node", nodes.sign("n1"));
         write("clients", nodes.own());
-        assertRefused.accept("could join");
+        assertRejected.accept("could join");
         assertThat(renewal.forPeers()).isSameAs(before);
 
         write("clients", clients.own());

@@ -14,18 +14,18 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("ci")
 class TokenCommandTest {
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     private String option(Ended printedToken) throws IOException {
         return "--token-file="
                 + Files.writeString(
-                        Files.createTempFile(folder, "token", ""), printedToken.printed());
+                        Files.createTempFile(directory, "token", ""), printedToken.printed());
     }
 
     @Test
     void rotationRevokesThePreviousTokenOnlyAfterTheNewOneWasPrinted() throws Exception {
         try (ClusterHere cluster =
-                new ClusterHere(folder.resolve("data"), 1, new SettingSources())) {
+                new ClusterHere(directory.resolve("data"), 1, new SettingSources())) {
             String first = option(cluster.run(0, "token", "create", "ops", "--role=admin"));
             String second =
                     option(cluster.run(0, "token", "rotate", "ops", "--keep-previous", first));

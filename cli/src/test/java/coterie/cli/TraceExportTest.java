@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("ci")
 class TraceExportTest {
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
     private final Queue<String> received = new ConcurrentLinkedQueue<>();
     private final HttpServer collector;
     private final String url;
@@ -62,12 +62,12 @@ class TraceExportTest {
         all.put("COTERIE_MISSPELT", "causes a warning");
         try (NodeUnderTest node =
                 NodeUnderTest.start(
-                        folder,
+                        directory,
                         List.of(),
                         all,
                         "serve",
                         "--id=node-one",
-                        "--data=" + folder.resolve("data"),
+                        "--data=" + directory.resolve("data"),
                         "--http=127.0.0.1:0",
                         "--cluster=node-one=127.0.0.1:" + NodeUnderTest.freePorts(1).getFirst(),
                         "--log.format=json")) {

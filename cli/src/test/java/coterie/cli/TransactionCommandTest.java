@@ -27,14 +27,14 @@ class TransactionCommandTest {
             "{\"keys\":[\r\n{\"bucket\":\"b\",\"key\":\"ü\",\"json\":1}]}\r\n";
     private static final Key KEY = Key.of("b", "ü".getBytes(UTF_8));
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     private final FakeStrongKeys keys = new FakeStrongKeys();
 
     @AutoClose private final ApiServer api = new ApiServer(3, keys);
 
     private Ended run(byte[] bytes) throws IOException {
-        Path file = Files.write(folder.resolve("file"), bytes);
+        Path file = Files.write(directory.resolve("file"), bytes);
         return Ended.of("transaction", file.toString(), "--url", "http://127.0.0.1:" + api.port());
     }
 
@@ -68,7 +68,7 @@ class TransactionCommandTest {
     }
 
     @Test
-    void aRefusalIsFinal() throws IOException {
+    void aRejectionIsFinal() throws IOException {
         keys.decisions.add(
                 new TransactionOutcome.Refused(KEY, new StrongOutcome.ConditionFailed(null)));
 

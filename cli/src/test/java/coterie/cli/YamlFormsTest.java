@@ -18,10 +18,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Configuration files as people write them. In the tables, a semicolon is a line break. */
 class YamlFormsTest {
 
-    @TempDir private Path folder;
+    @TempDir private Path dir;
 
     private Ended run(String command, byte[] yaml) throws IOException {
-        Path file = Files.write(folder.resolve("node.yaml"), yaml);
+        Path file = Files.write(dir.resolve("node.yaml"), yaml);
         return Ended.of("config", command, "--config=" + file, "--id=n1", "--peer=127.0.0.1:1");
     }
 
@@ -119,13 +119,13 @@ class YamlFormsTest {
     @Test
     @Tag("ci")
     void aDataDirectoryThatIsNamedAfterAnAliasStaysInUse() throws Exception {
-        Files.createFile(Files.createDirectory(folder.resolve("disk")).resolve("coterie.folder"));
-        Files.writeString(folder.resolve("node.yaml"), "zone: &disk new\ndata: *disk\n");
+        Files.createFile(Files.createDirectory(dir.resolve("disk")).resolve("coterie.folder"));
+        Files.writeString(dir.resolve("node.yaml"), "zone: &disk new\ndata: *disk\n");
         List<String> command = new ArrayList<>(ArchivedClasses.java());
         command.addAll(List.of("coterie.cli.Main", "config", "print", "--config=node.yaml"));
         Process process =
                 new ProcessBuilder(command)
-                        .directory(folder.toFile())
+                        .directory(dir.toFile())
                         .redirectErrorStream(true)
                         .start();
         assertThat(new String(process.getInputStream().readAllBytes(), UTF_8))

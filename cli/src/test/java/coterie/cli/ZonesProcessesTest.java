@@ -19,7 +19,7 @@ class ZonesProcessesTest {
 
     private static final int NODES = 3;
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     private final List<Integer> ports = NodeUnderTest.freePorts(2 * NODES);
 
@@ -29,12 +29,12 @@ class ZonesProcessesTest {
             cluster.add(ProcessCluster.id(to) + "=127.0.0.1:" + ports.get(to));
         }
         return NodeUnderTest.start(
-                folder,
+                directory,
                 "serve",
                 "--id",
                 ProcessCluster.id(node),
                 "--data",
-                folder.resolve(ProcessCluster.id(node)).toString(),
+                directory.resolve(ProcessCluster.id(node)).toString(),
                 "--http",
                 "127.0.0.1:" + ports.get(NODES + node),
                 "--peer",
@@ -59,7 +59,7 @@ class ZonesProcessesTest {
     }
 
     @Test
-    void theZonesOfFoundersAreAgreedOnWhenTheyHaveMet() {
+    void theZonesOfInitialMembersAreAgreedOnWhenTheyHaveMet() {
         List<NodeUnderTest> nodes = new ArrayList<>();
         try {
             for (int node = 0; node < NODES; node++) {

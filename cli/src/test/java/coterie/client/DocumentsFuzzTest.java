@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 @Tag("fuzzing")
 class DocumentsFuzzTest {
     @Test
-    void aNodesAnswerIsReadOrRefused() {
+    void aNodesAnswerIsReadOrRejected() {
         String sound =
                 "{'siblings':[{'version':'1','json': [1] },{'base64':'AA=='}, "
                         + "{'contentType':'text/x;charset=latin1','text':'x'}]}";

@@ -10,7 +10,7 @@ class ChainTest {
     private final Chain.Link first = chain.begin(1);
 
     @Test
-    void aWriteUnderWayMayBeMissedUntilSomebodyHasReadIt() {
+    void aWriteInProgressMayBeMissedUntilSomebodyHasReadIt() {
         long early = chain.known();
         assertThat(chain.read(early, first)).isNull();
         assertThat(chain.read(early, Chain.Link.NONE)).isNull();
@@ -25,12 +25,12 @@ class ChainTest {
     }
 
     @Test
-    void aRefusedWriteIsNeverReadBeforeOrAfter() {
-        assertThat(chain.refused(first)).isNull();
+    void aRejectedWriteIsNeverReadBeforeOrAfter() {
+        assertThat(chain.rejected(first)).isNull();
         assertThat(chain.read(0, first)).contains("rejected");
         Chain.Link second = chain.begin(1);
         assertThat(chain.read(0, second)).isNull();
-        assertThat(chain.refused(second)).contains("was later read");
+        assertThat(chain.rejected(second)).contains("was later read");
     }
 
     @Test

@@ -33,7 +33,7 @@ public interface ReplicatedLog {
      * ended.
      *
      * @param entry with an id of this node, {@link #nextId}
-     * @param timeoutNanos how long to try; what is under way then may yet be chosen
+     * @param timeoutNanos how long to try; what is in progress then may yet be chosen
      */
     Effects propose(Entry entry, long timeoutNanos, long nowNanos);
 

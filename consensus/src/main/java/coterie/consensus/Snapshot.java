@@ -25,8 +25,8 @@ public record Snapshot(
     }
 
     /** What every founder begins with. It must be the same for all of them. */
-    public static Snapshot founding(Voters founders, Bytes state) {
-        return new Snapshot(Generation.FIRST, LogSlot.ZERO, founders, List.of(), state);
+    public static Snapshot initial(Voters initialMembers, Bytes state) {
+        return new Snapshot(Generation.FIRST, LogSlot.ZERO, initialMembers, List.of(), state);
     }
 
     /** The same as the beginning of another generation. */

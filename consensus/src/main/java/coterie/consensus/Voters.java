@@ -41,14 +41,14 @@ public record Voters(SortedMap<NodeId, Long> incarnations) {
     }
 
     /** The founders, whose incarnations nobody knows yet. */
-    public static Voters founding(Collection<NodeId> nodes) {
-        SortedMap<NodeId, Long> founders = new TreeMap<>();
-        nodes.forEach(node -> founders.put(node, UNKNOWN));
-        return new Voters(founders);
+    public static Voters initial(Collection<NodeId> nodes) {
+        SortedMap<NodeId, Long> initialMembers = new TreeMap<>();
+        nodes.forEach(node -> initialMembers.put(node, UNKNOWN));
+        return new Voters(initialMembers);
     }
 
     /** Whether these are founders of whom none has been admitted: those of slot 1. */
-    public boolean isFounding() {
+    public boolean isBootstrapping() {
         for (long incarnation : incarnations.values()) {
             if (incarnation != UNKNOWN) {
                 return false;
@@ -74,7 +74,7 @@ public record Voters(SortedMap<NodeId, Long> incarnations) {
     public boolean admits(NodeId node, long incarnation) {
         return contains(node)
                 && incarnation != UNKNOWN
-                && (isFounding() || incarnationOf(node) == incarnation);
+                && (isBootstrapping() || incarnationOf(node) == incarnation);
     }
 
     /** These, with that node under that incarnation. */

@@ -23,10 +23,10 @@ public record Advice(
         @Nullable Setting cheapest,
         @Nullable String warning) {
 
-    static final int LEAST_SAMPLES = 100;
+    static final int MIN_SAMPLES = 100;
 
     /** A sampled share of fewer writes is chance. */
-    private static final int LEAST_CHECKS = 30;
+    private static final int MIN_CHECKS = 30;
 
     private static final int DRAWS = 5_000;
     private static final double P99 = 0.99;
@@ -68,8 +68,7 @@ public record Advice(
                 all.stream()
                         .filter(one -> one.stored().size() > 1 && one.read().size() > 1)
                         .toList();
-        List<Setting> settings =
-                samples.size() < LEAST_SAMPLES ? List.of() : settings(wish, samples);
+        List<Setting> settings = samples.size() < MIN_SAMPLES ? List.of() : settings(wish, samples);
         Setting cheapest =
                 settings.stream()
                         .filter(setting -> isFreshEnough(setting, wish, samples.size()))
@@ -81,7 +80,7 @@ public record Advice(
                 cheapest == null
                         ? null
                         : new Tolerance(wish.n(), cheapest.r(), cheapest.w()).warning(inUse);
-        return new Advice(wish, samples.size(), LEAST_SAMPLES, settings, cheapest, warning);
+        return new Advice(wish, samples.size(), MIN_SAMPLES, settings, cheapest, warning);
     }
 
     private static List<Setting> settings(Wish wish, List<Sample> samples) {
@@ -124,7 +123,7 @@ public record Advice(
                 samples.stream()
                         .filter(one -> one.n() == n && one.w() == w && one.isWhole())
                         .toList();
-        if (alike.size() < LEAST_CHECKS) {
+        if (alike.size() < MIN_CHECKS) {
             return null;
         }
         return new Check(

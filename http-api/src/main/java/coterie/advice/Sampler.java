@@ -37,16 +37,16 @@ import java.util.function.LongSupplier;
  */
 public final class Sampler implements KeyValueStore {
 
-    static final int MOST_SAMPLES = 512;
+    static final int MAX_SAMPLES = 512;
 
     /** With fewer, one write after the other is followed, so that there is advice soon. */
-    static final int ENOUGH_SAMPLES = 2 * Advice.LEAST_SAMPLES;
+    static final int ENOUGH_SAMPLES = 2 * Advice.MIN_SAMPLES;
 
     static final int SAMPLES_PER_SECOND = 2;
     static final long KEPT_NANOS = TimeUnit.MINUTES.toNanos(15);
 
     /** A larger value costs too much to read from each replica. */
-    static final int MOST_VALUE_BYTES = 64 << 10;
+    static final int MAX_VALUE_BYTES = 64 << 10;
 
     private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long READ_NANOS = 5 * SECOND_NANOS;
@@ -96,12 +96,12 @@ public final class Sampler implements KeyValueStore {
     private boolean isDue() {
         writes.increment();
         if (nanos.getAsLong() - countedSinceNanos >= SECOND_NANOS) {
-            countAnew();
+            recount();
         }
         return ThreadLocalRandom.current().nextLong(oneIn) == 0;
     }
 
-    private synchronized void countAnew() {
+    private synchronized void recount() {
         long now = nanos.getAsLong();
         long elapsed = now - countedSinceNanos;
         if (elapsed >= SECOND_NANOS) {
@@ -121,7 +121,7 @@ public final class Sampler implements KeyValueStore {
         if (isFollowing.get()
                 || taken >= 2 * SAMPLES_PER_SECOND
                 || !(request.value() instanceof Content content)
-                || content.bytes().length > MOST_VALUE_BYTES) {
+                || content.bytes().length > MAX_VALUE_BYTES) {
             return List.of();
         }
         Ring ring = cluster.ring();
@@ -145,7 +145,7 @@ public final class Sampler implements KeyValueStore {
         if (followed.size() > ENOUGH_SAMPLES) {
             taken = taken + 1;
         }
-        if (followed.size() > MOST_SAMPLES) {
+        if (followed.size() > MAX_SAMPLES) {
             followed.removeFirst();
         }
         isFollowing.set(false);

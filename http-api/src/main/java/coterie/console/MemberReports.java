@@ -33,11 +33,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MemberReports {
 
-    private static final Duration LEAST_REUSE = Duration.ofMillis(500);
-    private static final Duration MOST_REUSE = Duration.ofSeconds(5);
+    private static final Duration MIN_REUSE = Duration.ofMillis(500);
+    private static final Duration MAX_REUSE = Duration.ofSeconds(5);
     private static final int REUSE_FACTOR = 10;
 
-    private static final Duration PATIENCE = Duration.ofSeconds(3);
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
     /** A later version may add members to a report. */
     private static final JsonMapper JSON =
@@ -118,8 +118,7 @@ public final class MemberReports {
     private record Written(Report report, long tookNanos) {
         Duration reusedFor() {
             return Duration.ofNanos(
-                    Math.clamp(
-                            REUSE_FACTOR * tookNanos, LEAST_REUSE.toNanos(), MOST_REUSE.toNanos()));
+                    Math.clamp(REUSE_FACTOR * tookNanos, MIN_REUSE.toNanos(), MAX_REUSE.toNanos()));
         }
     }
 
@@ -154,7 +153,7 @@ public final class MemberReports {
             reports.ask(
                     member,
                     topic.name(),
-                    PATIENCE.toNanos(),
+                    TIMEOUT.toNanos(),
                     report -> {
                         heard.put(member, report);
                         if (missing.decrementAndGet() == 0) {

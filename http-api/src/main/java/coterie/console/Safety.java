@@ -146,7 +146,7 @@ public record Safety(
         return nodes.stream().filter(isMeant).map(NodeId::value).toList();
     }
 
-    /** A member that refuses the question is there. */
+    /** A member that rejects the request is there. */
     private static boolean isMissing(@Nullable Answer<SafetyReport> answer) {
         return answer == null
                 || (answer.state() != ReplicaState.OK && answer.state() != ReplicaState.FAILED);

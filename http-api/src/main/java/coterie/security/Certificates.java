@@ -91,7 +91,7 @@ public record Certificates(
         }
         Path clientCa = source.clientCa();
         if (clientCa != null) {
-            refuseCommonAuthority(source.ca(), clientCa);
+            rejectCommonAuthority(source.ca(), clientCa);
         }
         List<X509Certificate> http = Pem.chain(Pem.certificates(source.httpCert()));
         return new Certificates(
@@ -121,7 +121,7 @@ public record Certificates(
         }
     }
 
-    private static void refuseCommonAuthority(Path ca, Path clientCa) throws IOException {
+    private static void rejectCommonAuthority(Path ca, Path clientCa) throws IOException {
         for (X509Certificate ofClients : Pem.certificates(clientCa)) {
             for (X509Certificate ofPeers : Pem.certificates(ca)) {
                 if (ofPeers.getPublicKey().equals(ofClients.getPublicKey())

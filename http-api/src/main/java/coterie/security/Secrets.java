@@ -14,15 +14,15 @@ public record Secrets(List<String> lines) {
 
     public static final Secrets NONE = new Secrets(List.of());
 
-    /** Whoever listens to a handshake can try secrets at leisure, so short ones are refused. */
-    public static final int LEAST_LENGTH = 24;
+    /** Whoever listens to a handshake can try secrets at leisure, so short ones are rejected. */
+    public static final int MIN_LENGTH = 24;
 
-    private static final int MOST_BYTES = 4_096;
+    private static final int MAX_BYTES = 4_096;
 
     /** Blank lines, blanks around a line and a byte order mark are left out. */
     public static Secrets read(Path file) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
-            byte[] bytes = in.readNBytes(MOST_BYTES + 1);
+            byte[] bytes = in.readNBytes(MAX_BYTES + 1);
             List<String> lines =
                     new String(bytes, UTF_8)
                             .replace("\uFEFF", "")
@@ -30,15 +30,15 @@ public record Secrets(List<String> lines) {
                             .map(String::strip)
                             .filter(line -> !line.isEmpty())
                             .toList();
-            if (bytes.length > MOST_BYTES
+            if (bytes.length > MAX_BYTES
                     || lines.isEmpty()
                     || !lines.stream()
-                            .allMatch(line -> line.matches("[!-~]{" + LEAST_LENGTH + ",}"))) {
+                            .allMatch(line -> line.matches("[!-~]{" + MIN_LENGTH + ",}"))) {
                 throw new IOException(
                         "it must contain lines of "
-                                + LEAST_LENGTH
+                                + MIN_LENGTH
                                 + " or more ASCII characters without spaces, "
-                                + MOST_BYTES
+                                + MAX_BYTES
                                 + " bytes at most");
             }
             return new Secrets(lines);

@@ -108,8 +108,8 @@ class AdviceTest {
 
     @Test
     void tooFewSamplesGiveNoAdvice() {
-        assertThat(advice(0, 99, 50, Advice.LEAST_SAMPLES).cheapest()).isNotNull();
-        assertThat(advice(0, 99, 50, Advice.LEAST_SAMPLES - 1).cheapest()).isNull();
+        assertThat(advice(0, 99, 50, Advice.MIN_SAMPLES).cheapest()).isNotNull();
+        assertThat(advice(0, 99, 50, Advice.MIN_SAMPLES - 1).cheapest()).isNull();
     }
 
     @Test

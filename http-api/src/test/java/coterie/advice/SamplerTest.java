@@ -66,10 +66,10 @@ class SamplerTest {
 
     @Test
     void aLargeValueIsNotReadAgain() {
-        write(2, Sampler.MOST_VALUE_BYTES + 1);
+        write(2, Sampler.MAX_VALUE_BYTES + 1);
         assertThat(troupe.said("n1", Request.Read.class)).isEmpty();
 
-        write(2, Sampler.MOST_VALUE_BYTES);
+        write(2, Sampler.MAX_VALUE_BYTES);
         assertThat(sampler.samples()).hasSize(1);
         assertThat(written).isEqualTo(2);
     }
@@ -88,11 +88,11 @@ class SamplerTest {
         assertThat(sampler.samples().size() - Sampler.ENOUGH_SAMPLES)
                 .isBetween(10, 20 * 2 * Sampler.SAMPLES_PER_SECOND);
 
-        for (int i = 0; i < Sampler.MOST_SAMPLES; i++) {
+        for (int i = 0; i < Sampler.MAX_SAMPLES; i++) {
             millis += 1_000;
             write(2, 1);
         }
-        assertThat(sampler.samples()).hasSize(Sampler.MOST_SAMPLES);
+        assertThat(sampler.samples()).hasSize(Sampler.MAX_SAMPLES);
         millis += TimeUnit.NANOSECONDS.toMillis(Sampler.KEPT_NANOS);
         assertThat(sampler.samples()).isEmpty();
     }

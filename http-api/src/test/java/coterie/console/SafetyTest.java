@@ -65,7 +65,7 @@ class SafetyTest {
                         new Answer<>(
                                 ReplicaState.OK,
                                 report(false, List.of(), Map.of(), StrongStatus.NONE))));
-        return Safety.of(Ring.founding(all, 8), new TreeSet<>(List.of(copies)), answers);
+        return Safety.of(Ring.initial(all, 8), new TreeSet<>(List.of(copies)), answers);
     }
 
     private static void assertIs(Safety safety, Verdict verdict, String firstReason) {
@@ -180,7 +180,7 @@ class SafetyTest {
 
         Safety safety =
                 Safety.of(
-                        Ring.founding(List.of(Member.of(self)), 4),
+                        Ring.initial(List.of(Member.of(self)), 4),
                         new TreeSet<>(Set.of(1)),
                         new TreeMap<>(
                                 Map.of(

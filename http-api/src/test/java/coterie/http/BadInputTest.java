@@ -140,7 +140,7 @@ public class BadInputTest {
     }
 
     @Test
-    void contextsThatAreNotOfThisKeyAreRefused() {
+    void contextsThatAreNotOfThisKeyAreRejected() {
         String token = api.put("/v1/kv/b/k", "x").given("Coterie-Context");
         assertProblem(
                 api.put("/v1/kv/b/other", "y", "Coterie-Context: " + token),
@@ -243,7 +243,7 @@ public class BadInputTest {
     }
 
     @Test
-    void aValueThatIsAnnouncedTooLargeIsRefusedBeforeItsBody() {
+    void aValueThatIsAnnouncedTooLargeIsRejectedBeforeItsBody() {
         try (RawClient client = api.client()) {
             client.send("PUT /v1/kv/b/k HTTP/1.1\r\nHost: x\r\nContent-Length: 1000000000\r\n\r\n");
             RawClient.Response response = client.receive();
@@ -258,7 +258,7 @@ public class BadInputTest {
     }
 
     @Test
-    void aChunkedValueIsRefusedAsSoonAsItIsTooLarge() {
+    void aChunkedValueIsRejectedAsSoonAsItIsTooLarge() {
         try (RawClient client = api.client()) {
             client.send("PUT /v1/kv/b/k HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n");
             client.send("3E9\r\n" + LARGE + "\r\n");
@@ -296,7 +296,7 @@ public class BadInputTest {
     }
 
     @Test
-    void whoExpectsAnythingElseIsRefused() {
+    void whoExpectsAnythingElseIsRejected() {
         RawClient.Response response = api.put("/v1/kv/b/k", "x", "Expect: foo");
         assertProblem(response, 417, "expectation-failed", "'foo'", "100-continue");
         assertThat(api.store.puts).isEmpty();
@@ -357,7 +357,7 @@ public class BadInputTest {
     }
 
     @Test
-    void aRefusedRequestLeavesItsConnectionInOrder() {
+    void aRejectedRequestLeavesItsConnectionInOrder() {
         try (RawClient client = api.client()) {
             assertProblem(
                     client.request("PUT", "/v1/kv/b/k", bytes("body"), "Coterie-W: 7"),

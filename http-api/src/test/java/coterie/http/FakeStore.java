@@ -79,7 +79,7 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
         for (int i = 1; i <= members; i++) {
             all.add(Member.of(new NodeId("n" + i)));
         }
-        this.agreed = AgreedState.founding(Ring.founding(all, 8));
+        this.agreed = AgreedState.initial(Ring.initial(all, 8));
     }
 
     private Evidence evidence(int required) {
@@ -149,7 +149,7 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
                 records.put(request.key(), store.record());
                 yield new WriteOutcome.Written(store.answer(), evidence(2));
             }
-            case Change.Refuse refuse -> new WriteOutcome.Refused(refuse);
+            case Change.Refuse reject -> new WriteOutcome.Refused(reject);
             case Change.Keep _, Change.Remove _, Change.Differs _, Change.Dropped _ ->
                     throw new IllegalStateException("a write always stores");
         };
@@ -240,7 +240,7 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
     }
 
     @Override
-    public AgreementView agreement() {
+    public AgreementView metadataLog() {
         return new AgreementView(new NodeId("n2"), List.of(N1, new NodeId("n2"), new NodeId("n3")));
     }
 

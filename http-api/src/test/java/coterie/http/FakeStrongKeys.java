@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /** Strong keys in memory, which answer from a thread of their own, as a shard would. */
 public final class FakeStrongKeys implements StrongKeys {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private final TreeMap<Key, StrongOutcome.Found> values = new TreeMap<>();
     private long writes;
@@ -70,7 +70,7 @@ public final class FakeStrongKeys implements StrongKeys {
 
     /** Waits until so many requests have come, and fails where they do not. */
     public synchronized void awaitRequests(int count) throws InterruptedException {
-        long end = System.nanoTime() + PATIENCE.toNanos();
+        long end = System.nanoTime() + TIMEOUT.toNanos();
         while (requests.size() < count) {
             long leftMillis = TimeUnit.NANOSECONDS.toMillis(end - System.nanoTime());
             if (leftMillis <= 0) {

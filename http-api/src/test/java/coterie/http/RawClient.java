@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RawClient implements AutoCloseable {
 
-    private static final int PATIENCE_MILLIS = 20_000;
+    private static final int TIMEOUT_MILLIS = 20_000;
 
     private final Socket socket;
     private final InputStream in;
@@ -32,7 +32,7 @@ public final class RawClient implements AutoCloseable {
     public RawClient(int port, InetAddress from) {
         try {
             this.socket = new Socket(InetAddress.getLoopbackAddress(), port, from, 0);
-            socket.setSoTimeout(PATIENCE_MILLIS);
+            socket.setSoTimeout(TIMEOUT_MILLIS);
             socket.setTcpNoDelay(true);
             this.in = socket.getInputStream();
         } catch (IOException e) {

@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 /** A page of the manual. */
 public final class Page {
 
-    /** Set to true, it has tables that are made of the code written anew. */
+    /** Set to true, it has tables that are made of the code written again. */
     private static final boolean RENEWS = Boolean.getBoolean("coterie.renew");
 
     private static final Path DOCS =

@@ -31,18 +31,18 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("ci")
 class KubernetesTest {
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     private Shell pod(String name) throws Exception {
         Shell shell =
-                new Shell(folder)
-                        .with("PATH", folder + ":" + System.getenv("PATH"))
+                new Shell(directory)
+                        .with("PATH", directory + ":" + System.getenv("PATH"))
                         .with("POD_NAME", name)
                         .with("POD_NAMESPACE", "ns")
                         .with("POD_UID", "aa-1")
                         .with("FOUNDING", true)
-                        .with("TMPDIR", folder)
-                        .with("SERVICE_ACCOUNT", folder);
+                        .with("TMPDIR", directory)
+                        .with("SERVICE_ACCOUNT", directory);
         for (MatchResult variable :
                 Pattern.compile("(COTERIE_\\w+)=(\\S+)")
                         .matcher(Files.readString(Shell.SOURCES.resolve("Dockerfile")))
@@ -59,7 +59,7 @@ class KubernetesTest {
                             : shell;
         }
         Files.writeString(
-                folder.resolve("coterie.yaml"),
+                directory.resolve("coterie.yaml"),
                 local(manifest("ConfigMap").at("/data/coterie.yaml").asText()));
         shell.run(
                 """
@@ -85,7 +85,7 @@ class KubernetesTest {
     }
 
     private String local(String text) {
-        return text.replaceAll("/(etc|run|var/lib)/coterie", folder.toString())
+        return text.replaceAll("/(etc|run|var/lib)/coterie", directory.toString())
                 .replace("$(POD_NAMESPACE)", "ns");
     }
 
@@ -113,14 +113,14 @@ class KubernetesTest {
     }
 
     private void store(String id) throws IOException {
-        Files.writeString(folder.resolve("coterie.folder"), "format 3\nnode " + id + "\n");
+        Files.writeString(directory.resolve("coterie.folder"), "format 3\nnode " + id + "\n");
     }
 
     /** As which node the pod starts, by the rules of {@code serve}. */
     private Identity started(Shell pod) throws Exception {
         SettingSources sources =
                 new SettingSources()
-                        .file(folder.resolve("coterie.yaml"))
+                        .file(directory.resolve("coterie.yaml"))
                         .environment(
                                 pod.environment(),
                                 unknown -> {
@@ -141,12 +141,13 @@ class KubernetesTest {
 
     @Test
     void aFirstPodFoundsUntilItIsToldNotTo() throws Exception {
-        Identity founder = started(pod("coterie-0"));
-        assertThat(founder.cluster())
+        Identity initialMember = started(pod("coterie-0"));
+        assertThat(initialMember.cluster())
                 .hasSize(3)
-                .containsEntry(founder.id(), founder.advertisePeer());
+                .containsEntry(initialMember.id(), initialMember.advertisePeer());
         assertThat(manifest("StatefulSet").findValuesAsText("containerPort"))
-                .containsExactly("" + founder.http().port(), "" + founder.peer().port());
+                .containsExactly(
+                        "" + initialMember.http().port(), "" + initialMember.peer().port());
         assertThat(started(pod("coterie-0").with("FOUNDING", false)).join())
                 .asString()
                 .contains("coterie-1.coterie-peers.ns.svc:9101");
@@ -185,7 +186,7 @@ class KubernetesTest {
 
     @Test
     void aPodLeavesItsVolumeEmptyForRestoreAndThenTakesTheRestoredId() throws Exception {
-        Path volume = Files.createDirectory(folder.resolve("volume"));
+        Path volume = Files.createDirectory(directory.resolve("volume"));
         Files.writeString(volume.resolve("pod-id"), "coterie-3-stale");
         Shell pod = pod("coterie-3").with("COTERIE_DATA", volume);
         started(pod);
@@ -202,9 +203,9 @@ class KubernetesTest {
     void theProbesAndScriptsUseTlsIfTheNodeDoes(String printed, String scheme, String ca)
             throws Exception {
         Shell pod = pod("coterie-3").with("SCALE", "{\"spec\": {\"replicas\": 3}}");
-        Files.writeString(folder.resolve("printed"), printed + "\n");
+        Files.writeString(directory.resolve("printed"), printed + "\n");
         store(started(pod).id().value());
-        assertThat(folder.resolve("requests"))
+        assertThat(directory.resolve("requests"))
                 .content()
                 .contains(ca + " -H @- " + scheme + "://coterie-0.");
         assertThat(pod.run(script("/lifecycle/preStop/exec")).strip())
@@ -216,7 +217,7 @@ class KubernetesTest {
             pod.run(script("/" + probe + "Probe/exec"));
         }
         String health = scheme + "://127.0.0.1:8101/health/";
-        assertThat(Files.readAllLines(folder.resolve("requests")))
+        assertThat(Files.readAllLines(directory.resolve("requests")))
                 .map(request -> request.substring(request.lastIndexOf(' ') + 1))
                 .containsExactly(health + "live", health + "live", health + "ready");
     }
@@ -229,7 +230,7 @@ class KubernetesTest {
         }
         pod("coterie-0");
         assertThat(
-                        Settings.from(new SettingSources().file(folder.resolve("coterie.yaml")))
+                        Settings.from(new SettingSources().file(directory.resolve("coterie.yaml")))
                                 .storage()
                                 .shards())
                 .hasValue(container("/resources/requests/cpu").asInt());
@@ -241,8 +242,8 @@ class KubernetesTest {
         assertThat(manifest("StatefulSet").at("/spec/updateStrategy/type").asText())
                 .isEqualTo("OnDelete");
         String printed =
-                new Shell(folder)
-                        .with("PATH", folder + ":" + System.getenv("PATH"))
+                new Shell(directory)
+                        .with("PATH", directory + ":" + System.getenv("PATH"))
                         .run(
                                 """
                                 cat >rounds <<'END'

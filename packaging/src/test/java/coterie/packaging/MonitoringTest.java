@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("ci")
 class MonitoringTest {
 
-    @TempDir private static Path folder;
+    @TempDir private static Path directory;
     private static String metrics = "";
 
     @BeforeAll
@@ -37,7 +37,7 @@ class MonitoringTest {
                 new LocalCluster(
                         2,
                         0,
-                        folder,
+                        directory,
                         Settings.defaults(),
                         new ProcessShare(
                                 1,
@@ -89,7 +89,7 @@ class MonitoringTest {
 
     @Test
     void promtoolTakesTheQueriesAndFindsFaultOnlyWithTheOldNames() throws Exception {
-        Shell shell = new Shell(folder);
+        Shell shell = new Shell(directory);
         shell.assume("promtool");
         var rules =
                 queries("dashboard.json").stream()
@@ -102,9 +102,9 @@ class MonitoringTest {
                         .toList();
         new YAMLMapper()
                 .writeValue(
-                        folder.resolve("panels.yml").toFile(),
+                        directory.resolve("panels.yml").toFile(),
                         Map.of("groups", List.of(Map.of("name", "panels", "rules", rules))));
-        Files.writeString(folder.resolve("metrics"), metrics);
+        Files.writeString(directory.resolve("metrics"), metrics);
 
         shell.run(
                 "promtool check rules --lint=none panels.yml; promtool check rules \"$SOURCES/monitoring/alerts.yml\"");

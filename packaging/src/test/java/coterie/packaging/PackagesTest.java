@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("ci")
 class PackagesTest {
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     private static void assertServes(Shell shell, String serve) throws Exception {
         Process node = shell.start("exec \"$LAUNCHER\" " + serve);
@@ -61,9 +61,9 @@ class PackagesTest {
     }
 
     @Test
-    void theArchiveRunsFromAFolderWithBlanksOnARuntimeAlone() throws Exception {
-        Path home = folder.resolve("my apps/coterie-" + Shell.VERSION);
-        Shell shell = new Shell(folder).with("LAUNCHER", home.resolve("coterie"));
+    void theArchiveRunsFromADirectoryWithBlanksOnARuntimeAlone() throws Exception {
+        Path home = directory.resolve("my apps/coterie-" + Shell.VERSION);
+        Shell shell = new Shell(directory).with("LAUNCHER", home.resolve("coterie"));
         shell.run(
                 """
                 mkdir -p 'my apps' 'a jre/bin' bin
@@ -75,11 +75,11 @@ class PackagesTest {
                 """);
 
         assertServes(
-                shell.with("JAVA_HOME", folder.resolve("a jre"))
-                        .with("PATH", folder.resolve("bin")),
+                shell.with("JAVA_HOME", directory.resolve("a jre"))
+                        .with("PATH", directory.resolve("bin")),
                 "dev --http-port 0");
 
-        assertThat(folder.resolve("used")).exists();
+        assertThat(directory.resolve("used")).exists();
         assertThat(home.resolve("LICENSE")).exists();
         assertThat(home.resolve("samples/cities.ndjson")).exists();
         assertThat(home.resolve("kubernetes/coterie.yaml")).exists();
@@ -110,8 +110,8 @@ class PackagesTest {
 
     @Test
     void theDebianPackageInstallsIntoAnEmptyRootAndItsUnitRunsANode() throws Exception {
-        Path root = folder.resolve("root");
-        Shell shell = new Shell(folder).with("LAUNCHER", root.resolve("usr/bin/coterie"));
+        Path root = directory.resolve("root");
+        Shell shell = new Shell(directory).with("LAUNCHER", root.resolve("usr/bin/coterie"));
         shell.assume("dpkg");
         String dpkg =
                 "dpkg --root=\"$PWD/root\" --log=dpkg.log --force-not-root,script-chrootless,depends ";
@@ -153,7 +153,7 @@ class PackagesTest {
 
     @Test
     void systemdKnowsEachLineOfTheUnitAndFindsItHardened() throws Exception {
-        Shell shell = new Shell(folder);
+        Shell shell = new Shell(directory);
         shell.assume("systemd-analyze");
         assertThat(
                         shell.run(
@@ -166,7 +166,7 @@ class PackagesTest {
     @Tag("long")
     @Tag("processes")
     void aCloneBuildsItselfAndRuns() throws Exception {
-        Shell shell = new Shell(folder).with("LAUNCHER", folder.resolve("a clone/coterie"));
+        Shell shell = new Shell(directory).with("LAUNCHER", directory.resolve("a clone/coterie"));
         shell.with("URL", Shell.ROOT.toUri()).run("git clone -q \"$URL\" 'a clone'");
         assertServes(shell, "dev --http-port 0");
     }

@@ -9,16 +9,16 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Runs scripts in a folder, with nothing in their environment but what is given. */
-record Shell(Path folder, Map<String, String> environment) {
+/** Runs scripts in a directory, with nothing in their environment but what is given. */
+record Shell(Path dir, Map<String, String> environment) {
 
     static final Path ROOT = Path.of(System.getProperty("coterie.root"));
     static final Path SOURCES = ROOT.resolve("packaging");
     static final String VERSION = System.getProperty("coterie.version");
 
-    Shell(Path folder) {
+    Shell(Path dir) {
         this(
-                folder,
+                dir,
                 Map.of(
                         "PATH",
                         System.getenv("PATH") + ":/usr/sbin:/sbin",
@@ -33,13 +33,13 @@ record Shell(Path folder, Map<String, String> environment) {
     Shell with(String name, Object value) {
         Map<String, String> more = new HashMap<>(environment);
         more.put(name, value.toString());
-        return new Shell(folder, more);
+        return new Shell(dir, more);
     }
 
     Process start(String script) throws IOException {
         ProcessBuilder builder =
                 new ProcessBuilder("/bin/sh", "-ec", script)
-                        .directory(folder.toFile())
+                        .directory(dir.toFile())
                         .redirectErrorStream(true);
         builder.environment().clear();
         builder.environment().putAll(environment);

@@ -23,11 +23,11 @@ import java.util.function.BiConsumer;
  */
 final class Fence {
 
-    /** The most requests that wait for a newer ring; more are refused. */
+    /** The most requests that wait for a newer ring; more are rejected. */
     static final int MAX_WAITING = 1_024;
 
     /** After which nobody waits for the answer to a request that has waited here. */
-    static final long PATIENCE_NANOS = 5_000_000_000L;
+    static final long TIMEOUT_NANOS = 5_000_000_000L;
 
     private final ShardContext shard;
     private final Coordinator coordinator;
@@ -46,14 +46,14 @@ final class Fence {
 
     private record Waiting(NodeId from, Request<?> request, long sinceNanos) {}
 
-    /** Serves the request, now or later, or refuses it. */
+    /** Serves the request, now or later, or rejects it. */
     void admit(NodeId from, Request<?> request) {
         Epoch own = shard.epoch();
         long ahead = request.epoch().value() - own.value();
         if (ahead == 0 || request.acceptsAnyEpoch() || isDuplicate(from, request)) {
             serve(from, request, ahead);
         } else if (ahead < -1) {
-            refuse(from, request, Reason.OTHER_EPOCH);
+            reject(from, request, Reason.OTHER_EPOCH);
         } else if (ahead < 0 || (ahead == 1 && isForReplica(request))) {
             serve(from, request, ahead);
         } else {
@@ -76,20 +76,20 @@ final class Fence {
     private void park(NodeId from, Request<?> request) {
         shard.fetchRing(from);
         long now = shard.environment().nanos();
-        while (!waiting.isEmpty() && now - waiting.getFirst().sinceNanos() > PATIENCE_NANOS) {
+        while (!waiting.isEmpty() && now - waiting.getFirst().sinceNanos() > TIMEOUT_NANOS) {
             waiting.removeFirst();
         }
         if (waiting.size() >= MAX_WAITING) {
-            refuse(from, request, Reason.OVERLOADED);
+            reject(from, request, Reason.OVERLOADED);
         } else {
             waiting.add(new Waiting(from, request, now));
         }
     }
 
-    private void refuse(NodeId from, Request<?> request, Reason reason) {
+    private void reject(NodeId from, Request<?> request, Reason reason) {
         shard.happened(Event.OTHER_EPOCH_REFUSED);
         if (request instanceof Request.ForwardWrite write) {
-            coordinator.refuseForwarded(from, write, reason);
+            coordinator.rejectForwarded(from, write, reason);
         } else {
             shard.reply(from, new Reply.Refused(request.id(), shard.epoch(), reason));
         }
@@ -101,7 +101,7 @@ final class Fence {
         waiting = new ArrayDeque<>(0);
         long now = shard.environment().nanos();
         for (Waiting one : before) {
-            if (now - one.sinceNanos() <= PATIENCE_NANOS) {
+            if (now - one.sinceNanos() <= TIMEOUT_NANOS) {
                 admit(one.from(), one.request());
             }
         }

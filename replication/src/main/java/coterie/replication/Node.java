@@ -93,7 +93,7 @@ public final class Node
     private final HintAges hintAges = new HintAges();
     private final OwnDisk disk;
     private final Reachability reachability;
-    private final @Nullable Agreement agreement;
+    private final @Nullable Agreement metadataLog;
     private final @Nullable RingDuties duties;
     private final @Nullable RollbackGuard guard;
     private volatile View view;
@@ -121,16 +121,17 @@ public final class Node
      * @param self this node, a member
      * @param agreed what the cluster has agreed on, as far as this node knows
      * @param parts one for each storage shard, in the shards' order
-     * @param agreement by which it learns and changes that, in the first shard's environment, or
+     * @param metadataLog by which it learns and changes that, in the first shard's environment, or
      *     null where nothing ever changes
-     * @param memory what the folder says of this node's lives, or null where it is never put back
+     * @param memory what the directory says of this node's lives, or null where it is never put
+     *     back
      */
     public Node(
             NodeId self,
             AgreedState agreed,
             NodeSettings settings,
             List<ShardParts> parts,
-            @Nullable Agreement agreement,
+            @Nullable Agreement metadataLog,
             @Nullable Memory memory) {
         this.self = self;
         this.view = View.of(agreed);
@@ -145,15 +146,15 @@ public final class Node
         }
         this.first = shards.getFirst();
         this.rounds = new Rounds(first.context(), round -> toAll(shard -> shard.startRound(round)));
-        this.agreement = agreement;
+        this.metadataLog = metadataLog;
         this.disk = new OwnDisk(shards);
         this.reachability = new Reachability(this, first);
         Environment environment = first.context().environment();
-        OwnShards own = new OwnShards(this, shards, disk, agreement);
+        OwnShards own = new OwnShards(this, shards, disk, metadataLog);
         this.duties =
-                agreement == null
+                metadataLog == null
                         ? null
-                        : new RingDuties(self, agreement, own, environment, settings.ring());
+                        : new RingDuties(self, metadataLog, own, environment, settings.ring());
         this.guard =
                 memory == null
                         ? null
@@ -180,10 +181,10 @@ public final class Node
         toAll(Shard::start);
         first.post(rounds::start);
         first.post(reachability::start);
-        if (agreement != null) {
-            agreement.follow(this::adopt);
+        if (metadataLog != null) {
+            metadataLog.follow(this::adopt);
         }
-        tell(agreement, Agreement::start);
+        tell(metadataLog, Agreement::start);
         tell(duties, RingDuties::start);
         tell(guard, RollbackGuard::start);
     }
@@ -200,21 +201,21 @@ public final class Node
 
     @Override
     public void propose(Command command, long timeoutNanos, Consumer<Decision> listener) {
-        if (agreement == null) {
+        if (metadataLog == null) {
             first.post(() -> listener.accept(new Decision.NotAgreed("nothing changes here")));
         } else {
-            tell(agreement, role -> role.propose(command, timeoutNanos, listener));
+            tell(metadataLog, role -> role.propose(command, timeoutNanos, listener));
         }
     }
 
     @Override
     public boolean mayUseNewestFormat(List<NodeId> dead) {
-        return agreement == null || agreement.mayUseNewestFormat(dead);
+        return metadataLog == null || metadataLog.mayUseNewestFormat(dead);
     }
 
     @Override
-    public AgreementView agreement() {
-        return agreement == null ? AgreementView.NOBODY : agreement.view();
+    public AgreementView metadataLog() {
+        return metadataLog == null ? AgreementView.NOBODY : metadataLog.view();
     }
 
     @Override
@@ -293,7 +294,7 @@ public final class Node
 
     /** A cluster's first request has the disks registered, and tries again meanwhile. */
     private void toStrong(
-            Shard shard, Consumer<StrongShard> request, Consumer<? super Failure> refused) {
+            Shard shard, Consumer<StrongShard> request, Consumer<? super Failure> rejected) {
         Runnable task = () -> request.accept(shard.strong());
         if (agreed().strong().areInUse()) {
             shard.post(task);
@@ -303,7 +304,7 @@ public final class Node
             if (disk.wantStrongKeys()) {
                 shard.post(task);
             } else {
-                refused.accept(
+                rejected.accept(
                         new Failure.NotReady(
                                 "strong keys are available once every member runs a version that supports them"));
             }
@@ -333,7 +334,7 @@ public final class Node
             case Gossip gossip -> first.post(() -> reachability.received(from, gossip));
             case Consensus consensus -> {
                 if (knowsItsAge() || !consensus.message().asksForVote()) {
-                    tell(agreement, role -> role.received(from, consensus.message()));
+                    tell(metadataLog, role -> role.received(from, consensus.message()));
                 }
             }
             case RingReport report -> tell(duties, role -> role.received(from, report));
@@ -364,7 +365,7 @@ public final class Node
         toAll(shard -> shard.connected(peer));
         first.post(() -> reachability.connected(peer));
         tell(guard, role -> role.connected(peer));
-        tell(agreement, role -> role.connected(peer));
+        tell(metadataLog, role -> role.connected(peer));
     }
 
     @Override
@@ -420,7 +421,7 @@ public final class Node
         });
     }
 
-    /** The epoch by which all shards go, each request that is under way among them. */
+    /** The epoch by which all shards go, each request that is in progress among them. */
     public Epoch adopted() {
         return adopted;
     }
@@ -466,7 +467,7 @@ public final class Node
 
     @Override
     public void fetchRing(NodeId from) {
-        tell(agreement, role -> role.catchUp(from));
+        tell(metadataLog, role -> role.catchUp(from));
     }
 
     @Override
@@ -494,7 +495,7 @@ public final class Node
 
     /**
      * Whether this node knows all that it was ever told, as far as its peers can tell: they have
-     * been asked, and nothing is owed from a start with an empty or an old folder any more.
+     * been asked, and nothing is owed from a start with an empty or an old directory any more.
      */
     public boolean isVerified() {
         return knowsItsAge() && shards.stream().allMatch(shard -> shard.antiEntropy().isProven());

@@ -21,14 +21,14 @@ final class OwnShards implements RingPort, RollbackPort {
     private final Node node;
     private final List<Shard> shards;
     private final OwnDisk disk;
-    private final @Nullable Agreement agreement;
+    private final @Nullable Agreement metadataLog;
     private final boolean beganEmpty;
 
-    OwnShards(Node node, List<Shard> shards, OwnDisk disk, @Nullable Agreement agreement) {
+    OwnShards(Node node, List<Shard> shards, OwnDisk disk, @Nullable Agreement metadataLog) {
         this.disk = disk;
         this.node = node;
         this.shards = shards;
-        this.agreement = agreement;
+        this.metadataLog = metadataLog;
         this.beganEmpty =
                 shards.stream().allMatch(shard -> shard.context().engine().startedEmpty());
     }
@@ -96,7 +96,7 @@ final class OwnShards implements RingPort, RollbackPort {
      */
     @Override
     public void forgot(Runnable durable) {
-        Agreement part = agreement;
+        Agreement part = metadataLog;
         if (part == null) {
             forgotten(durable);
         } else {

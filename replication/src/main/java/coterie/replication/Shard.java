@@ -88,7 +88,7 @@ public final class Shard {
     }
 
     /**
-     * From now on this shard goes by this: its roles, and the requests that are under way, too.
+     * From now on this shard goes by this: its roles, and the requests that are in progress, too.
      *
      * @param next no older than what it went by
      */
@@ -100,13 +100,13 @@ public final class Shard {
             antiEntropy.ringChanged();
             tombstones.ringChanged();
             transfers.ringChanged();
-            context.underWay().ringChanged();
+            context.inProgress().ringChanged();
             fence.ringChanged();
             hintDelivery.ringChanged();
         }
     }
 
-    /** Takes another node's request: serves it, now or later, or refuses it. */
+    /** Takes another node's request: serves it, now or later, or rejects it. */
     public void take(NodeId from, Request<?> request) {
         fence.admit(from, request);
     }
@@ -127,7 +127,7 @@ public final class Shard {
         }
     }
 
-    /** Takes the reply to a question of this shard. */
+    /** Takes the reply to a request of this shard. */
     public void take(NodeId from, Reply reply) {
         if (!context.calls().answered(from, reply)) {
             context.happened(Event.LATE_REPLY_IGNORED);

@@ -46,7 +46,7 @@ final class Claim {
     }
 
     /** The owners of a ring that begins, by partition. */
-    static List<NodeId> founding(Claimants claimants, Partitioner partitioner) {
+    static List<NodeId> initial(Claimants claimants, Partitioner partitioner) {
         int[] before = new int[partitioner.partitions()];
         Arrays.fill(before, Placement.NOBODY);
         Claim claim = new Claim(claimants, before);

@@ -28,12 +28,12 @@ public record ClusterId(String value) {
      * decimal and the ids in their order, each of these preceded by a comma, as in {@code
      * 64,n1,n2,n3}. It never changes, whoever joins later.
      */
-    public static ClusterId of(Collection<NodeId> founders, int partitions) {
+    public static ClusterId of(Collection<NodeId> initialMembers, int partitions) {
         String text =
-                founders.stream()
+                initialMembers.stream()
                         .sorted()
                         .distinct()
-                        .map(founder -> "," + founder)
+                        .map(initialMember -> "," + initialMember)
                         .collect(Collectors.joining("", Integer.toString(partitions), ""));
         long hash = KeyHash.xxh64(text.getBytes(StandardCharsets.US_ASCII), 0, new byte[0]);
         return new ClusterId(String.format(Locale.ROOT, "%016x", hash));

@@ -39,7 +39,7 @@ public record Departure(PartitionId partition, NodeId node, int place, int forme
      * How many copies the records have at most that the node no longer holds: those of more are its
      * own as before.
      */
-    public int mostCopies() {
+    public int maxCopies() {
         return place;
     }
 }

@@ -10,6 +10,6 @@ public enum MemberState {
     ACTIVE,
     /** It lives, and hands its partitions over. */
     LEAVING,
-    /** It was given up, and its partitions are made anew elsewhere. */
+    /** It was given up, and its partitions are made again elsewhere. */
     REMOVED
 }

@@ -43,7 +43,7 @@ public record Membership(
     }
 
     /** Of a cluster that begins with this ring. */
-    public static Membership founding(Ring ring) {
+    public static Membership initial(Ring ring) {
         return new Membership(
                 ring.epoch(), ring, null, Collections.emptySortedSet(), new TreeMap<>());
     }
@@ -92,7 +92,7 @@ public record Membership(
         return settled != null || change == null ? settled : change.next().member(id).orElse(null);
     }
 
-    /** Who is a member by the change under way alone, and goes if that is cancelled; or null. */
+    /** Who is a member by the change in progress alone, and goes if that is cancelled; or null. */
     public @Nullable NodeId newcomer() {
         NodeId subject = undertaking == null ? null : undertaking.change().subject();
         return subject == null || ring.member(subject).isPresent() ? null : subject;
@@ -123,9 +123,9 @@ public record Membership(
     }
 
     /**
-     * The next step of the change under way.
+     * The next step of the change in progress.
      *
-     * @throws IllegalStateException where none is under way
+     * @throws IllegalStateException where none is in progress
      */
     public Membership advanced() {
         Undertaking change = required();
@@ -138,7 +138,7 @@ public record Membership(
         };
     }
 
-    /** What comes of the wish to undo the change under way. */
+    /** What comes of the wish to undo the change in progress. */
     public Verdict cancel() {
         Undertaking change = undertaking;
         if (change == null) {
@@ -165,7 +165,7 @@ public record Membership(
     }
 
     /**
-     * The same from an epoch on that lies ahead; what is under way begins its step anew there.
+     * The same from an epoch on that lies ahead; what is in progress begins its step again there.
      *
      * @param ahead the present epoch or an earlier one stands for the next
      */

@@ -95,15 +95,15 @@ final class Placement {
      */
     void giveAllKeepingMost(int[] dealt) {
         int bestTurn = 0;
-        int mostKept = -1;
+        int maxKept = -1;
         for (int turn = 0; turn < dealt.length; turn++) {
             int kept = 0;
             for (int partition = 0; partition < dealt.length; partition++) {
                 kept += dealt[(partition + turn) % dealt.length] == before[partition] ? 1 : 0;
             }
-            if (kept > mostKept) {
+            if (kept > maxKept) {
                 bestTurn = turn;
-                mostKept = kept;
+                maxKept = kept;
             }
         }
         for (int partition = 0; partition < dealt.length; partition++) {

@@ -58,10 +58,10 @@ final class Respacing {
     /**
      * Removes what crowding it can.
      *
-     * @param mostMoves how many partitions may have moved in the end
+     * @param maxMoves how many partitions may have moved in the end
      */
-    void lessenCrowding(int mostMoves) {
-        movesAllowed = mostMoves;
+    void lessenCrowding(int maxMoves) {
+        movesAllowed = maxMoves;
         relieveAbove(0);
     }
 

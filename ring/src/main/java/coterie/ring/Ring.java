@@ -50,13 +50,13 @@ public final class Ring {
      * @param partitions a power of two from 1 to {@value Partitioner#MAX_PARTITIONS}
      * @throws IllegalArgumentException where the members or the partitions are not as said
      */
-    public static Ring founding(Collection<Member> members, int partitions) {
+    public static Ring initial(Collection<Member> members, int partitions) {
         Claimants claimants = Claimants.among(members);
         return new Ring(
                 Epoch.FIRST,
                 members,
                 claimants,
-                Claim.founding(claimants, new Partitioner(partitions)));
+                Claim.initial(claimants, new Partitioner(partitions)));
     }
 
     /**

@@ -24,11 +24,11 @@ final class RingChangeRules {
 
     /** Why the change can't be made, or null if it can. */
     static @Nullable Rejected check(Membership membership, RingChange change, int largestN) {
-        Undertaking underWay = membership.undertaking();
-        if (underWay != null) {
+        Undertaking inProgress = membership.undertaking();
+        if (inProgress != null) {
             return conflict(
                     "a ring change is in progress ("
-                            + words(underWay.change())
+                            + words(inProgress.change())
                             + "); wait for it to finish, or cancel it");
         }
         RingChangeRules rules = new RingChangeRules(membership, largestN);

@@ -58,8 +58,8 @@ public record Topology(Ring reads, @Nullable Ring also) {
     }
 
     /**
-     * Whether the node may own partitions by every ring: it neither comes nor goes with a change
-     * under way.
+     * Whether the node may own partitions by every ring: it neither comes nor goes with a change in
+     * progress.
      */
     public boolean isSettledMember(NodeId node) {
         return claims(reads, node) && (also == null || claims(also, node));

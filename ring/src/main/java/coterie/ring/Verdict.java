@@ -24,7 +24,7 @@ public sealed interface Verdict {
     enum Reason {
         /** It names somebody who is no member. */
         UNKNOWN_MEMBER,
-        /** It does not go together with what is, or with what is under way. */
+        /** It does not go together with what is, or with what is in progress. */
         CONFLICT,
         /** It makes no sense whatever is. */
         INVALID

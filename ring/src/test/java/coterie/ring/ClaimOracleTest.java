@@ -28,10 +28,10 @@ class ClaimOracleTest {
                 example -> {
                     ClaimOracle oracle = new ClaimOracle(example.members, example.before);
                     Claimants claimants = Claimants.among(example.members);
-                    List<NodeId> founding =
-                            Claim.founding(claimants, new Partitioner(example.before.size()));
+                    List<NodeId> initial =
+                            Claim.initial(claimants, new Partitioner(example.before.size()));
                     List<NodeId> next = Claim.next(claimants, example.before);
-                    for (List<NodeId> owners : List.of(founding, next)) {
+                    for (List<NodeId> owners : List.of(initial, next)) {
                         assertThat(Spacings.balanced(example.members, owners)).isTrue();
                         if (oracle.fewestMovesByZone() != ClaimOracle.NONE) {
                             assertThat(Spacings.crowdedByZone(example.members, owners)).isZero();

@@ -123,7 +123,7 @@ class ClaimTest {
                 Histories.members(20, 6, 3),
                 members -> {
                     Claimants claimants = Claimants.among(members);
-                    List<NodeId> owners = Claim.founding(claimants, new Partitioner(64));
+                    List<NodeId> owners = Claim.initial(claimants, new Partitioner(64));
                     assertThat(Claim.next(claimants, owners)).isEqualTo(owners);
                 });
     }
@@ -134,7 +134,7 @@ class ClaimTest {
                 Histories.histories(CHANGES),
                 history -> {
                     List<NodeId> owners =
-                            Claim.founding(
+                            Claim.initial(
                                     Claimants.among(history.steps().getFirst()),
                                     new Partitioner(history.partitions()));
                     for (List<Member> members :

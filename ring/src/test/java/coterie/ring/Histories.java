@@ -19,7 +19,7 @@ final class Histories {
     record History(int partitions, List<List<Member>> steps) {}
 
     /** How clusters are made: how large, in how many zones, with which weights. */
-    private record Shape(int mostMembers, int zones, int greatestWeight, boolean evenZones) {
+    private record Shape(int maxMembers, int zones, int greatestWeight, boolean evenZones) {
 
         Member member(int number, SplittableGenerator random) {
             int zone = evenZones ? number % zones : random.nextInt(zones);
@@ -38,14 +38,14 @@ final class Histories {
             int partitions = 16 << random.nextInt(7);
             List<Member> members = new ArrayList<>();
             int number = 0;
-            for (int left = random.nextInt(1, shape.mostMembers + 1); left > 0; left--) {
+            for (int left = random.nextInt(1, shape.maxMembers + 1); left > 0; left--) {
                 members.add(shape.member(number++, random));
             }
             List<List<Member>> steps = new ArrayList<>(List.of(List.copyOf(members)));
             for (int i = 0; i < changes; i++) {
                 int kind = random.nextInt(10);
                 int at = random.nextInt(members.size());
-                if ((kind < 5 && members.size() < shape.mostMembers) || members.size() == 1) {
+                if ((kind < 5 && members.size() < shape.maxMembers) || members.size() == 1) {
                     members.add(shape.member(number++, random));
                 } else if (kind < 9) {
                     members.remove(at);
@@ -74,8 +74,8 @@ final class Histories {
     }
 
     private static Shape shape(SplittableGenerator random) {
-        int mostMembers = random.nextBoolean() ? random.nextInt(2, 13) : random.nextInt(13, 201);
+        int maxMembers = random.nextBoolean() ? random.nextInt(2, 13) : random.nextInt(13, 201);
         int greatestWeight = random.nextInt(3) == 0 ? 4 : 1;
-        return new Shape(mostMembers, random.nextInt(1, 10), greatestWeight, random.nextBoolean());
+        return new Shape(maxMembers, random.nextInt(1, 10), greatestWeight, random.nextBoolean());
     }
 }

@@ -38,9 +38,9 @@ class MembershipTest {
         return new Member(id(number), "z" + number % 3, weight);
     }
 
-    private static Membership founding(int members) {
-        return Membership.founding(
-                Ring.founding(
+    private static Membership initial(int members) {
+        return Membership.initial(
+                Ring.initial(
                         IntStream.rangeClosed(1, members).mapToObj(i -> member(i, 1)).toList(),
                         PARTITIONS));
     }
@@ -70,7 +70,7 @@ class MembershipTest {
     }
 
     private static List<Membership> history(List<Deed> deeds) {
-        List<Membership> history = new ArrayList<>(List.of(founding(4)));
+        List<Membership> history = new ArrayList<>(List.of(initial(4)));
         for (Deed deed : deeds) {
             Membership next = after(history.getLast(), deed);
             if (!next.equals(history.getLast())) {
@@ -162,9 +162,9 @@ class MembershipTest {
         long common = read.stream().filter(written::contains).count();
         long avoidedByRead = read.size() - common;
         long avoidedByWrite = written.size() - common;
-        long leastRead = Math.max(0, r - avoidedByRead);
-        long leastWritten = Math.max(0, Math.min(w, written.size()) - avoidedByWrite);
-        return leastRead + leastWritten > common;
+        long minRead = Math.max(0, r - avoidedByRead);
+        long minWritten = Math.max(0, Math.min(w, written.size()) - avoidedByWrite);
+        return minRead + minWritten > common;
     }
 
     @Test
@@ -196,7 +196,7 @@ class MembershipTest {
                 }
                 for (Departure departure : Departure.between(before, after)) {
                     boolean drops =
-                            departure.formerPlace() < copies && copies <= departure.mostCopies();
+                            departure.formerPlace() < copies && copies <= departure.maxCopies();
                     if (departure.partition().equals(partition) && drops) {
                         assertThat(holders.remove(departure.node())).isTrue();
                     }
@@ -210,7 +210,7 @@ class MembershipTest {
 
     @Test
     void aReplacementTakesExactlyThePartitionsOfTheReplaced() {
-        Membership before = founding(4);
+        Membership before = initial(4);
         Membership begun = after(before, new RingChange.Replace(id(2), member(9, 0), false));
         assertThat(begun.states())
                 .containsEntry(id(2), MemberState.LEAVING)
@@ -224,7 +224,7 @@ class MembershipTest {
 
     @Test
     void aStandbyJoinsInOneEpochAndHoldsNothing() {
-        Membership after = after(founding(3), new RingChange.Join(member(4, 0)));
+        Membership after = after(initial(3), new RingChange.Join(member(4, 0)));
         assertThat(after.epoch()).isEqualTo(new Epoch(2));
         assertThat(after.undertaking()).isNull();
         assertThat(after.states()).containsEntry(id(4), MemberState.STANDBY);
@@ -233,7 +233,7 @@ class MembershipTest {
 
     @Test
     void aStandbyThatLeavesTakesAllStepsSinceItMayKeepHints() {
-        Membership standby = after(founding(3), new RingChange.Join(member(4, 0)));
+        Membership standby = after(initial(3), new RingChange.Join(member(4, 0)));
         Membership leaving = after(standby, new RingChange.Leave(id(4), false));
         assertThat(leaving.states()).containsEntry(id(4), MemberState.LEAVING);
         assertThat(leaving.advanced().advanced().former()).containsExactly(id(4));
@@ -243,7 +243,7 @@ class MembershipTest {
 
     @Test
     void aCancelledChangeWalksBackThroughBegin() {
-        Membership before = founding(3);
+        Membership before = initial(3);
         Membership switched = after(before, new RingChange.Join(member(4, 1))).advanced();
         assertThat(switched.topology().reads().member(id(4))).isPresent();
         assertThat(switched.cancel()).isInstanceOf(Verdict.Accepted.class);
@@ -270,7 +270,7 @@ class MembershipTest {
 
     @Test
     void wishesThatDoNotFitAreRejected() {
-        Membership three = founding(3);
+        Membership three = initial(3);
         Verdict.Reason conflict = Verdict.Reason.CONFLICT;
         assertRejected(three, new RingChange.Join(member(1, 1)), 3, conflict);
         assertRejected(three, new RingChange.Leave(id(9), false), 3, Verdict.Reason.UNKNOWN_MEMBER);
@@ -279,8 +279,8 @@ class MembershipTest {
                 .isInstanceOf(Verdict.Accepted.class);
         assertThat(three.propose(new RingChange.Leave(id(1), false), 2))
                 .isInstanceOf(Verdict.Accepted.class);
-        assertRejected(founding(1), new RingChange.Leave(id(1), true), 1, conflict);
-        assertRejected(founding(1), new RingChange.Reshape(member(1, 0)), 1, conflict);
+        assertRejected(initial(1), new RingChange.Leave(id(1), true), 1, conflict);
+        assertRejected(initial(1), new RingChange.Reshape(member(1, 0)), 1, conflict);
         assertRejected(
                 three,
                 new RingChange.Replace(id(1), member(1, 1), false),
@@ -297,7 +297,7 @@ class MembershipTest {
 
     @Test
     void thoseWhoHaveSomethingToDropAreKnownUntilTheyHave() {
-        Membership four = founding(4);
+        Membership four = initial(4);
         Membership left = after(four, new RingChange.Join(member(5, 1))).advanced().advanced();
         assertThat(left.dropping()).isNotEmpty().doesNotContainKey(id(5));
         NodeId one = left.dropping().firstKey();

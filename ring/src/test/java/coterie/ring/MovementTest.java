@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class MovementTest {
 
-    private static final Ring FOUR = Ring.founding(members(4), 64);
+    private static final Ring FOUR = Ring.initial(members(4), 64);
 
     private static List<Member> members(int count) {
         List<Member> members = new ArrayList<>();

@@ -42,14 +42,14 @@ class PartitionerTest {
 
     @ParameterizedTest
     @ValueSource(ints = {-4, 0, 3, 96, 8192, Integer.MIN_VALUE})
-    void refusesANumberThatIsNoPowerOfTwoInRange(int partitions) {
+    void rejectsANumberThatIsNoPowerOfTwoInRange(int partitions) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new Partitioner(partitions))
                 .withMessage("partitions " + partitions + " is not a power of two from 1 to 4096");
     }
 
     @Test
-    void refusesWhatIsNoPartitionOrNoRange() {
+    void rejectsWhatIsNoPartitionOrNoRange() {
         assertThatIllegalArgumentException().isThrownBy(() -> new PartitionId(4096));
         assertThatIllegalArgumentException().isThrownBy(() -> new PartitionId(-1));
         assertThatExceptionOfType(IndexOutOfBoundsException.class)

@@ -19,7 +19,7 @@ class RingSimulationTest {
         List<Member> members =
                 new ArrayList<>(
                         IntStream.range(0, MEMBERS).mapToObj(RingSimulationTest::member).toList());
-        Ring ring = Ring.founding(members, PARTITIONS);
+        Ring ring = Ring.initial(members, PARTITIONS);
         print("founding", ring, 0, 0);
         for (int i = 0; i < 6; i++) {
             if (i % 2 == 0) {

@@ -20,7 +20,7 @@ class RingTest {
 
     @Test
     void foundsThreeNodesAndSixtyFourPartitionsLikeThis() {
-        Ring ring = Ring.founding(members(3), 64);
+        Ring ring = Ring.initial(members(3), 64);
 
         assertThat(
                         ring.partitioner().all().stream()
@@ -45,15 +45,15 @@ class RingTest {
                 members -> {
                     List<Member> shuffled = new ArrayList<>(members);
                     Collections.shuffle(shuffled, new Random(members.size()));
-                    assertThat(Ring.founding(shuffled, 64))
-                            .isEqualTo(Ring.founding(members, 64))
-                            .hasSameHashCodeAs(Ring.founding(members, 64));
+                    assertThat(Ring.initial(shuffled, 64))
+                            .isEqualTo(Ring.initial(members, 64))
+                            .hasSameHashCodeAs(Ring.initial(members, 64));
                 });
     }
 
     @Test
     void knowsItsMembersAndWhatTheyOwn() {
-        Ring ring = Ring.founding(members(3).reversed(), 16);
+        Ring ring = Ring.initial(members(3).reversed(), 16);
 
         assertThat(ring.members()).isEqualTo(members(3));
         assertThat(ring.member(N1)).contains(Member.of(N1));
@@ -67,11 +67,11 @@ class RingTest {
 
     @Test
     void takesTheNextEpochWithEachChange() {
-        Ring ring = Ring.founding(members(3), 64).next(members(4));
+        Ring ring = Ring.initial(members(3), 64).next(members(4));
 
         assertThat(ring.epoch()).isEqualTo(new Epoch(2));
         assertThat(ring.members()).isEqualTo(members(4));
-        assertThat(ring).isNotEqualTo(Ring.founding(members(4), 64));
+        assertThat(ring).isNotEqualTo(Ring.initial(members(4), 64));
     }
 
     @Test
@@ -119,7 +119,7 @@ class RingTest {
 
     @Test
     void walksClockwiseWhereThereIsOneZone() {
-        Ring ring = Ring.founding(members(9), 64);
+        Ring ring = Ring.initial(members(9), 64);
         for (PartitionId partition : ring.partitioner().all()) {
             List<NodeId> walk =
                     IntStream.range(0, 64)
@@ -133,7 +133,7 @@ class RingTest {
 
     @Test
     void spreadsThoseWhoOwnNothingOverTheEndsOfTheLists() {
-        Ring ring = Ring.founding(members(20), 16);
+        Ring ring = Ring.initial(members(20), 16);
         List<NodeId> idle =
                 ring.members().stream()
                         .map(Member::id)
@@ -149,7 +149,7 @@ class RingTest {
 
     @Test
     void givesTheSameListAgainWithoutMakingIt() {
-        Ring ring = Ring.founding(members(5), 64);
+        Ring ring = Ring.initial(members(5), 64);
         assertThat(ring.preferenceList(PartitionId.of(7), 3))
                 .isSameAs(ring.preferenceList(PartitionId.of(7), 3));
         assertThat(ring.preferenceList(PartitionId.of(7), 9))
@@ -160,7 +160,7 @@ class RingTest {
     void leavesStandbysOutOfEveryList() {
         List<Member> members = new ArrayList<>(members(3));
         members.add(new Member(new NodeId("n4"), Member.DEFAULT_ZONE, 0));
-        Ring ring = Ring.founding(members, 64);
+        Ring ring = Ring.initial(members, 64);
 
         assertThat(ring.members()).hasSize(4);
         assertThat(ring.partitionsOwnedBy(new NodeId("n4"))).isEmpty();
@@ -169,15 +169,15 @@ class RingTest {
     }
 
     @Test
-    void refusesWhatCannotBeARing() {
+    void rejectsWhatCannotBeARing() {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> Ring.founding(List.of(), 64))
+                .isThrownBy(() -> Ring.initial(List.of(), 64))
                 .withMessage("a ring needs at least one member with a weight above 0");
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> Ring.founding(List.of(Member.of(N1), new Member(N1, "b", 2)), 64))
+                .isThrownBy(() -> Ring.initial(List.of(Member.of(N1), new Member(N1, "b", 2)), 64))
                 .withMessage("member n1 is given twice");
-        assertThatIllegalArgumentException().isThrownBy(() -> Ring.founding(members(3), 63));
-        Ring ring = Ring.founding(members(3), 64);
+        assertThatIllegalArgumentException().isThrownBy(() -> Ring.initial(members(3), 63));
+        Ring ring = Ring.initial(members(3), 64);
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> ring.next(List.of(new Member(N1, "z", 0))));
         assertThatIllegalArgumentException()
@@ -187,7 +187,7 @@ class RingTest {
     }
 
     private static Gen<Ring> rings() {
-        return Histories.members(14, 5, 3).map(members -> Ring.founding(members, 32));
+        return Histories.members(14, 5, 3).map(members -> Ring.initial(members, 32));
     }
 
     private static String zone(Ring ring, NodeId node) {

@@ -18,7 +18,7 @@ class TransferTest {
                 40,
                 Histories.histories(3),
                 history -> {
-                    Ring before = Ring.founding(history.steps().getFirst(), history.partitions());
+                    Ring before = Ring.initial(history.steps().getFirst(), history.partitions());
                     for (List<Member> members :
                             history.steps().subList(1, history.steps().size())) {
                         Ring after = before.next(members);
@@ -45,7 +45,7 @@ class TransferTest {
 
     @Test
     void copiesFromTheReplicaThatDeparts() {
-        Ring before = Ring.founding(members(4), 16);
+        Ring before = Ring.initial(members(4), 16);
         Ring after = before.next(members(5));
         List<Transfer> transfers = Transfer.between(before, after, 3);
 
@@ -62,11 +62,11 @@ class TransferTest {
     }
 
     @Test
-    void refusesRingsOfDifferentPartitions() {
+    void rejectsRingsOfDifferentPartitions() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() ->
                         Transfer.between(
-                                Ring.founding(members(3), 16), Ring.founding(members(3), 32), 3))
+                                Ring.initial(members(3), 16), Ring.initial(members(3), 32), 3))
                 .withMessage("rings of 16 and 32 partitions have no transfers between them");
     }
 

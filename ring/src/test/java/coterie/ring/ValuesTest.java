@@ -12,7 +12,7 @@ class ValuesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "N1", "n_1", "n1 ", "é", "a234567890123456789012345678901-3"})
-    void aNodeIdOtherThanItsRuleSaysIsRefusedByName(String text) {
+    void aNodeIdOtherThanItsRuleSaysIsRejectedByName(String text) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new NodeId(text))
                 .withMessage(
@@ -48,13 +48,15 @@ class ValuesTest {
     }
 
     @Test
-    void aClusterIsKnownByItsFoundersAndPartitions() {
-        List<NodeId> founders = List.of(new NodeId("n1"), new NodeId("n2"), new NodeId("n3"));
-        assertThat(ClusterId.of(founders, 64)).hasToString("4cd12b23be28c945");
-        assertThat(ClusterId.of(founders.reversed(), 64)).isEqualTo(ClusterId.of(founders, 64));
-        assertThat(ClusterId.of(founders, 128)).isNotEqualTo(ClusterId.of(founders, 64));
-        assertThat(ClusterId.of(founders.subList(0, 2), 64))
-                .isNotEqualTo(ClusterId.of(founders, 64));
+    void aClusterIsKnownByItsInitialMembersAndPartitions() {
+        List<NodeId> initialMembers = List.of(new NodeId("n1"), new NodeId("n2"), new NodeId("n3"));
+        assertThat(ClusterId.of(initialMembers, 64)).hasToString("4cd12b23be28c945");
+        assertThat(ClusterId.of(initialMembers.reversed(), 64))
+                .isEqualTo(ClusterId.of(initialMembers, 64));
+        assertThat(ClusterId.of(initialMembers, 128))
+                .isNotEqualTo(ClusterId.of(initialMembers, 64));
+        assertThat(ClusterId.of(initialMembers.subList(0, 2), 64))
+                .isNotEqualTo(ClusterId.of(initialMembers, 64));
         assertThatIllegalArgumentException().isThrownBy(() -> new ClusterId("4CD12B23BE28C945"));
     }
 }

@@ -55,7 +55,7 @@ public record Configuration(Identity identity, Settings settings, List<String> w
             warnings.add(
                     "peers are accepted with weaker or no authentication until --rollout is require");
         }
-        sources.refuseMistakes();
+        sources.rejectMistakes();
         return new Configuration(Objects.requireNonNull(identity), settings, warnings);
     }
 
@@ -73,7 +73,7 @@ public record Configuration(Identity identity, Settings settings, List<String> w
                             + " created its data directory: "
                             + REMEDY);
         } else {
-            values.refuse(
+            values.reject(
                     setting,
                     "is not on loopback, so anybody could join and read all data: " + REMEDY);
         }

@@ -53,7 +53,7 @@ public record Identity(
      */
     public static Identity from(SettingSources sources) {
         Identity identity = read(new SettingValues(sources));
-        sources.refuseMistakes();
+        sources.rejectMistakes();
         return Objects.requireNonNull(identity);
     }
 
@@ -68,15 +68,15 @@ public record Identity(
         SortedMap<NodeId, HostPort> cluster = sources.attempt(() -> cluster(sources));
         HostPort own = id == null || cluster == null ? null : cluster.get(id);
         if (own == null && id != null && cluster != null && !cluster.isEmpty()) {
-            values.refuse(Setting.CLUSTER, "does not name this node, " + id);
+            values.reject(Setting.CLUSTER, "does not name this node, " + id);
         }
         Join join = join(values);
         HostPort heard = sources.has(Setting.PEER) ? address(values, Setting.PEER) : own;
         if (!sources.has(Setting.PEER) && !sources.has(Setting.CLUSTER)) {
-            values.refuse(Setting.PEER, "is missing: " + Setting.PEER.meaning());
+            values.reject(Setting.PEER, "is missing: " + Setting.PEER.meaning());
         }
         if (join != null && heard != null && heard.port() == 0) {
-            values.refuse(
+            values.reject(
                     Setting.PEER,
                     "has port 0, so other nodes could not find it; give a fixed port");
         }
@@ -85,7 +85,7 @@ public record Identity(
         HostPort advertiseHttp = address(values, Setting.ADVERTISE_HTTP);
         String zone = sources.attempt(() -> required(sources, Setting.ZONE));
         if (zone != null && zone.length() > Member.MAX_ZONE_LENGTH) {
-            values.refuse(
+            values.reject(
                     Setting.ZONE, "does not have 1 to " + Member.MAX_ZONE_LENGTH + " characters");
         }
         if (id == null
@@ -125,10 +125,10 @@ public record Identity(
                         : sources.attempt(() -> id(sources, Setting.REPLACE, replaced.strip()));
         HostPort contact = address(values, Setting.JOIN);
         if (!sources.has(Setting.JOIN) && (standby || replaces != null)) {
-            values.refuse(standby ? Setting.STANDBY : Setting.REPLACE, "requires --join");
+            values.reject(standby ? Setting.STANDBY : Setting.REPLACE, "requires --join");
         }
         if (standby && replaces != null) {
-            values.refuse(
+            values.reject(
                     Setting.STANDBY,
                     "cannot be combined with --replace, because a replacement takes over partitions");
         }
@@ -156,7 +156,7 @@ public record Identity(
         try {
             return text == null ? null : HostPort.parse(text.strip());
         } catch (IllegalArgumentException _) {
-            values.refuse(setting, "is not HOST:PORT; an IPv6 address goes in brackets");
+            values.reject(setting, "is not HOST:PORT; an IPv6 address goes in brackets");
             return null;
         }
     }

@@ -28,7 +28,7 @@ record Range(
     static final Range ADDRESS = words("`HOST:PORT`");
     static final Range PEM_FILE = words("a PEM file");
     static final Range SECRET_FILE =
-            words("a file of " + Secrets.LEAST_LENGTH + " or more characters");
+            words("a file of " + Secrets.MIN_LENGTH + " or more characters");
     static final Range ON = oneOf("true", "false").withDefault("true");
     static final Range OFF = ON.withDefault("false");
     static final Range GROUP_SIZE = new Range(3, 7, n -> n % 2 == 1, List.of(), "3, 5 or 7", null);

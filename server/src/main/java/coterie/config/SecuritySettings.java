@@ -53,14 +53,14 @@ public record SecuritySettings(
             needed.stream()
                     .filter(one -> !values.sources().has(one))
                     .forEach(one ->
-                            values.refuse(
+                            values.reject(
                                     one, "is missing: TLS needs tls.cert, tls.key and tls.ca"));
         }
         Path cert = certificates(values, Setting.TLS_CERT);
         Path key = key(values, Setting.TLS_KEY, cert);
         boolean hasHttpCert = values.sources().has(Setting.TLS_HTTP_CERT);
         if (hasHttpCert != values.sources().has(Setting.TLS_HTTP_KEY)) {
-            values.refuse(
+            values.reject(
                     hasHttpCert ? Setting.TLS_HTTP_KEY : Setting.TLS_HTTP_CERT,
                     "is missing: tls.http-cert and tls.http-key must be given together");
         }

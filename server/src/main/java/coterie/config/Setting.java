@@ -360,7 +360,7 @@ public enum Setting {
         return range.equals(Range.ON) || range.equals(Range.OFF);
     }
 
-    /** Whether any word may be its value, and means itself: a name, a folder, an address. */
+    /** Whether any word may be its value, and means itself: a name, a directory, an address. */
     boolean isText() {
         return (isOfOneNode() || topic == Topic.SECURITY) && !isSwitch();
     }

@@ -120,7 +120,7 @@ public final class SettingSources {
     }
 
     /** Throws all mistakes that were noted, a line each. */
-    void refuseMistakes() {
+    void rejectMistakes() {
         if (!mistakes.isEmpty()) {
             throw new InvalidSettingException(String.join("\n", mistakes));
         }

@@ -22,7 +22,7 @@ record SettingValues(SettingSources sources) {
         T read(Path file) throws IOException;
     }
 
-    void refuse(Setting setting, String why) {
+    void reject(Setting setting, String why) {
         sources.note(sources.invalid(setting, why));
     }
 
@@ -35,7 +35,7 @@ record SettingValues(SettingSources sources) {
         if (allowed.contains(text(setting))) {
             return text(setting);
         }
-        refuse(setting, "is neither " + String.join(" nor ", allowed));
+        reject(setting, "is neither " + String.join(" nor ", allowed));
         return Objects.requireNonNull(setting.standard());
     }
 
@@ -72,9 +72,9 @@ record SettingValues(SettingSources sources) {
                     && range.rule().test(quantity)) {
                 return quantity;
             }
-            refuse(setting, outside);
+            reject(setting, outside);
         } catch (IllegalArgumentException e) {
-            refuse(
+            reject(
                     setting,
                     e instanceof NumberFormatException ? outside : String.valueOf(e.getMessage()));
         }
@@ -91,9 +91,9 @@ record SettingValues(SettingSources sources) {
         try {
             return sources.has(setting) ? reader.read(Path.of(text(setting).strip())) : null;
         } catch (IOException e) {
-            refuse(setting, "cannot be used: " + FileProblem.reason(e));
+            reject(setting, "cannot be used: " + FileProblem.reason(e));
         } catch (InvalidPathException _) {
-            refuse(setting, "is not a valid file name");
+            reject(setting, "is not a valid file name");
         }
         return null;
     }

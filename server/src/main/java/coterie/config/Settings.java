@@ -122,7 +122,7 @@ public record Settings(
      */
     public static Settings from(SettingSources sources) {
         Settings settings = read(new SettingValues(sources));
-        sources.refuseMistakes();
+        sources.rejectMistakes();
         return settings;
     }
 
@@ -134,7 +134,7 @@ public record Settings(
                         values.bytes(Setting.HINTS_MAX_BYTES));
         Duration tombstones = values.time(Setting.TOMBSTONES_MIN_AGE);
         if (tombstones.compareTo(hints.maxAge()) <= 0) {
-            values.refuse(
+            values.reject(
                     Setting.TOMBSTONES_MIN_AGE,
                     "must be above hints.max-age, which is "
                             + values.sources().text(Setting.HINTS_MAX_AGE));
@@ -187,7 +187,7 @@ public record Settings(
     private static TelemetrySettings telemetry(SettingValues values) {
         String traces = values.sources().text(Setting.TRACES_ENDPOINT);
         if (traces != null && !isUrl(traces)) {
-            values.refuse(
+            values.reject(
                     Setting.TRACES_ENDPOINT,
                     "is not an http:// or https:// URL with a host, port and path");
         }

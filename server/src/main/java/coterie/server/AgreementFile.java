@@ -34,11 +34,11 @@ final class AgreementFile implements StateStore {
     /**
      * The content of the file.
      *
-     * @param founders the initial members with which the cluster was bootstrapped
+     * @param initialMembers the initial members with which the cluster was bootstrapped
      */
-    record Content(SortedMap<NodeId, HostPort> founders, LogState state) {
+    record Content(SortedMap<NodeId, HostPort> initialMembers, LogState state) {
         Content {
-            founders = Collections.unmodifiableSortedMap(new TreeMap<>(founders));
+            initialMembers = Collections.unmodifiableSortedMap(new TreeMap<>(initialMembers));
         }
     }
 
@@ -99,14 +99,14 @@ final class AgreementFile implements StateStore {
 
     /** The bytes that say this. */
     static byte[] encode(Content content) {
-        return encode(content.founders(), DurableStateCodec.encode(content.state()));
+        return encode(content.initialMembers(), DurableStateCodec.encode(content.state()));
     }
 
-    private static byte[] encode(SortedMap<NodeId, HostPort> founders, byte[] state) {
+    private static byte[] encode(SortedMap<NodeId, HostPort> initialMembers, byte[] state) {
         Output out = new Output();
         out.u8(FORMAT);
-        out.varint(founders.size());
-        founders.forEach((id, address) -> {
+        out.varint(initialMembers.size());
+        initialMembers.forEach((id, address) -> {
             out.text(id.value());
             out.text(address.toString());
         });
@@ -121,15 +121,15 @@ final class AgreementFile implements StateStore {
         if (format != FORMAT) {
             throw new MalformedException("it has format " + format + ", not " + FORMAT);
         }
-        TreeMap<NodeId, HostPort> founders = new TreeMap<>();
+        TreeMap<NodeId, HostPort> initialMembers = new TreeMap<>();
         try {
             for (int left = in.count(2); left > 0; left--) {
-                founders.put(new NodeId(in.text()), HostPort.parse(in.text()));
+                initialMembers.put(new NodeId(in.text()), HostPort.parse(in.text()));
             }
         } catch (IllegalArgumentException e) {
             throw new MalformedException(String.valueOf(e.getMessage()));
         }
-        return new Content(founders, DurableStateCodec.decode(in.bytes(in.remaining())));
+        return new Content(initialMembers, DurableStateCodec.decode(in.bytes(in.remaining())));
     }
 
     /**
@@ -143,7 +143,7 @@ final class AgreementFile implements StateStore {
 
     /** See {@link SavedState#saveAfter}. */
     void saveAfter(SavedState.Write first, byte[] state, Runnable durable) {
-        saved.saveAfter(first, encode(content.founders(), state), durable);
+        saved.saveAfter(first, encode(content.initialMembers(), state), durable);
     }
 
     /** Nothing is written any more once this has returned. */

@@ -51,7 +51,7 @@ final class AgreementParts implements AgreementListener {
     private static final Logger LOG = LoggerFactory.getLogger(AgreementParts.class);
 
     /** How long whoever has left is let in: longer than it takes to end its requests. */
-    private static final Duration LAST_PATIENCE = HttpSide.ANSWER_PATIENCE.plusSeconds(5);
+    private static final Duration LINGER_TIMEOUT = HttpSide.RESPONSE_TIMEOUT.plusSeconds(5);
 
     private final NodeId self;
     private final Address own;
@@ -60,7 +60,7 @@ final class AgreementParts implements AgreementListener {
     private final Counter notUnderstood;
     private final AgreementFile file;
     private final ShardLoop loop;
-    private final Agreement agreement;
+    private final Agreement metadataLog;
     private final SortedMap<NodeId, HostPort> known = new TreeMap<>();
     private final SortedMap<NodeId, HostPort> leavers = new TreeMap<>();
     private SortedMap<NodeId, MemberState> before = Collections.emptySortedMap();
@@ -95,9 +95,10 @@ final class AgreementParts implements AgreementListener {
                         .description("Commands and snapshots that this version cannot read")
                         .register(registry);
         this.loop = transport.shards().getFirst();
-        this.file = new AgreementFile(storage.agreement(), found, loop.mailbox());
-        this.agreement = new Agreement(self, found.state(), this::save, loop.environment(), this);
-        this.zone = found.founders().containsKey(self) ? identity.zone() : Member.DEFAULT_ZONE;
+        this.file = new AgreementFile(storage.metadataLog(), found, loop.mailbox());
+        this.metadataLog = new Agreement(self, found.state(), this::save, loop.environment(), this);
+        this.zone =
+                found.initialMembers().containsKey(self) ? identity.zone() : Member.DEFAULT_ZONE;
         try {
             label(state());
         } catch (IOException e) {
@@ -112,7 +113,7 @@ final class AgreementParts implements AgreementListener {
      * thus locks older versions out before anything is stored that they would drop.
      */
     private void save(byte[] log, Runnable durable) {
-        AgreedState learned = decode(agreement.snapshot());
+        AgreedState learned = decode(metadataLog.snapshot());
         file.saveAfter(() -> label(learned), log, durable);
     }
 
@@ -136,18 +137,18 @@ final class AgreementParts implements AgreementListener {
 
     /** Gives all that is agreed on, on the first loop. */
     void present(Consumer<Snapshot> listener) {
-        loop.mailbox().post(() -> listener.accept(agreement.snapshot()));
+        loop.mailbox().post(() -> listener.accept(metadataLog.snapshot()));
     }
 
-    Agreement agreement() {
-        return agreement;
+    Agreement metadataLog() {
+        return metadataLog;
     }
 
     /** Has the copies of strong keys and this node's disk agreed on. Before the start. */
     DiskRegistry diskRegistry(int copies) {
         return new DiskRegistration(
                 self,
-                agreement,
+                metadataLog,
                 loop.environment(),
                 copies,
                 () -> allPeers(PeerStatus::knowsDisks));
@@ -155,7 +156,7 @@ final class AgreementParts implements AgreementListener {
 
     /** What is agreed on, as far as this node knows. */
     AgreedState state() {
-        AgreedState state = agreement.state();
+        AgreedState state = metadataLog.state();
         if (state == null) {
             throw new IllegalStateException("every node knows with what it began");
         }
@@ -164,7 +165,7 @@ final class AgreementParts implements AgreementListener {
 
     /** Begins to see to its own addresses, and a founder to its zone. */
     void start() {
-        StartupProposals proposals = new StartupProposals(self, agreement, loop.environment());
+        StartupProposals proposals = new StartupProposals(self, metadataLog, loop.environment());
         ClusterId id = new ClusterId(HexFormat.of().toHexDigits(new SecureRandom().nextLong()));
         loop.mailbox()
                 .post(() -> {
@@ -200,7 +201,7 @@ final class AgreementParts implements AgreementListener {
         known.forEach((id, peer) -> {
             if (former.contains(id) && mayLinger(id)) {
                 leavers.put(id, peer);
-                loop.environment().after(LAST_PATIENCE.toNanos(), () -> turnAway(id));
+                loop.environment().after(LINGER_TIMEOUT.toNanos(), () -> turnAway(id));
             }
         });
         known.clear();

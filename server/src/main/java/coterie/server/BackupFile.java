@@ -36,7 +36,7 @@ import java.util.zip.ZipOutputStream;
  * The backup of one node: a ZIP file with a manifest, the cluster metadata and the rows of each
  * shard.
  */
-public record BackupFile(Path path, Manifest manifest, Snapshot agreement, AgreedState agreed) {
+public record BackupFile(Path path, Manifest manifest, Snapshot metadataLog, AgreedState agreed) {
 
     static final int FORMAT = 1;
 
@@ -73,7 +73,7 @@ public record BackupFile(Path path, Manifest manifest, Snapshot agreement, Agree
         void read(InputStream in) throws IOException;
     }
 
-    static void write(Manifest manifest, Snapshot agreement, FolderImage image, OutputStream out)
+    static void write(Manifest manifest, Snapshot metadataLog, FolderImage image, OutputStream out)
             throws IOException {
         // It is closed only when it is whole: the end of a ZIP file says that nothing is missing.
         ZipOutputStream zip = new ZipOutputStream(out);
@@ -81,7 +81,7 @@ public record BackupFile(Path path, Manifest manifest, Snapshot agreement, Agree
         zip.putNextEntry(new ZipEntry(MANIFEST));
         zip.write(JSON.writeValueAsBytes(manifest));
         zip.putNextEntry(new ZipEntry(AGREEMENT));
-        zip.write(AgreementFile.encode(withoutVotes(agreement)));
+        zip.write(AgreementFile.encode(withoutVotes(metadataLog)));
         for (int shard = 0; shard < image.shards(); shard++) {
             zip.putNextEntry(new ZipEntry(SHARD + shard));
             image.write(shard, zip);
@@ -93,9 +93,9 @@ public record BackupFile(Path path, Manifest manifest, Snapshot agreement, Agree
      * A node that comes from a backup has forgotten how it voted, so it votes under a new
      * incarnation.
      */
-    static AgreementFile.Content withoutVotes(Snapshot agreement) {
+    static AgreementFile.Content withoutVotes(Snapshot metadataLog) {
         return new AgreementFile.Content(
-                new TreeMap<>(), PaxosLog.begin(agreement, new SecureRandom()));
+                new TreeMap<>(), PaxosLog.begin(metadataLog, new SecureRandom()));
     }
 
     /** Reads all but the rows. */
@@ -111,12 +111,12 @@ public record BackupFile(Path path, Manifest manifest, Snapshot agreement, Agree
                 throw new IOException(
                         "it has format " + format + ", but this version supports format " + FORMAT);
             }
-            Snapshot agreement = AgreementFile.decode(bytes(path, AGREEMENT)).state().snapshot();
+            Snapshot metadataLog = AgreementFile.decode(bytes(path, AGREEMENT)).state().snapshot();
             return new BackupFile(
                     path,
                     JSON.readValue(json, Manifest.class),
-                    agreement,
-                    AgreedCodec.decodeState(agreement.state().toArray()));
+                    metadataLog,
+                    AgreedCodec.decodeState(metadataLog.state().toArray()));
         } catch (IOException | MalformedException e) {
             throw unusable(path, e);
         }

@@ -39,46 +39,47 @@ import org.slf4j.LoggerFactory;
  * one, and holds the resulting initial state.
  *
  * @param cluster the cluster to which the node belongs
- * @param agreement its state of the metadata log, already saved in the data directory
+ * @param metadataLog its state of the metadata log, already saved in the data directory
  * @param partitioner the cluster's partitioner
  * @param isFirst whether the data directory belonged to no node before this start
- * @param founds whether the node bootstraps a cluster now, or began to earlier and has not yet met
- *     the other initial members
+ * @param bootstraps whether the node bootstraps a cluster now, or began to earlier and has not yet
+ *     met the other initial members
  */
 record Beginning(
         ClusterId cluster,
-        AgreementFile.Content agreement,
+        AgreementFile.Content metadataLog,
         Partitioner partitioner,
         boolean isFirst,
-        boolean founds) {
+        boolean bootstraps) {
 
     /*
-     * The agreement is written before the folder is made a node's. So a node that dies in between
-     * finds a folder that is nobody's, and begins anew: it founds, or asks again and is told again.
+     * The agreement is written before the directory is made a node's. So a node that dies in between
+     * finds a directory that is nobody's, and begins again: it founds, or asks again and is told again.
      */
 
     private static final Logger LOG = LoggerFactory.getLogger(Beginning.class);
 
     /** Finds it out, which may take long where the node joins. */
-    static Beginning of(Identity identity, Settings settings, ClaimedFolder folder, PeerGuard guard)
+    static Beginning of(
+            Identity identity, Settings settings, ClaimedFolder directory, PeerGuard guard)
             throws StartException {
-        AgreementFile.Content known = AgreementFile.find(folder.agreement());
-        ClusterId cluster = folder.cluster();
+        AgreementFile.Content known = AgreementFile.find(directory.metadataLog());
+        ClusterId cluster = directory.cluster();
         Identity.Join join = identity.join();
-        boolean founds = !identity.cluster().isEmpty();
+        boolean bootstraps = !identity.cluster().isEmpty();
         if (cluster != null && known != null) {
-            return again(identity, cluster, known, folder);
+            return again(identity, cluster, known, directory);
         }
-        if (join != null && founds) {
+        if (join != null && bootstraps) {
             throw new StartException(
                     "--cluster and --join cannot be combined: --cluster bootstraps a cluster, and"
                             + " --join joins a running one");
         }
         if (join != null) {
-            return joined(identity, join, folder, guard);
+            return joined(identity, join, directory, guard);
         }
-        if (founds) {
-            return founding(identity, settings, folder);
+        if (bootstraps) {
+            return initial(identity, settings, directory);
         }
         throw new StartException(
                 cluster == null
@@ -97,11 +98,14 @@ record Beginning(
      * is passed over; one that names none of its members belongs to another cluster.
      */
     private static Beginning again(
-            Identity identity, ClusterId cluster, AgreementFile.Content known, ClaimedFolder folder)
+            Identity identity,
+            ClusterId cluster,
+            AgreementFile.Content known,
+            ClaimedFolder directory)
             throws StartException {
         Partitioner partitioner = partitioner(known.state());
-        boolean founds = hasMetNobody(known, LivesFile.find(folder.lives()));
-        Beginning unchanged = new Beginning(cluster, known, partitioner, false, founds);
+        boolean bootstraps = hasMetNobody(known, LivesFile.find(directory.lives()));
+        Beginning unchanged = new Beginning(cluster, known, partitioner, false, bootstraps);
         if (identity.join() != null) {
             LOG.info(
                     "--join is ignored: data directory {} already belongs to the cluster {}",
@@ -113,7 +117,7 @@ record Beginning(
         if (today == null) {
             return unchanged;
         }
-        mustBeOfOneTime(identity, folder, today.membership());
+        mustBeOfOneTime(identity, directory, today.membership());
         Set<NodeId> told = identity.cluster().keySet();
         Set<NodeId> members = today.membership().states().keySet();
         Set<NodeId> ever = new TreeSet<>(members);
@@ -122,23 +126,27 @@ record Beginning(
         if (told.isEmpty() || told.equals(members)) {
             return unchanged;
         }
-        // A restored folder knows no founders, and its node may have been the only one.
-        Set<NodeId> founders =
-                known.founders().isEmpty() ? Set.of(identity.id()) : known.founders().keySet();
-        if (!told.equals(founders) && Collections.disjoint(ever, told)) {
+        // A restored directory knows no founders, and its node may have been the only one.
+        Set<NodeId> initialMembers =
+                known.initialMembers().isEmpty()
+                        ? Set.of(identity.id())
+                        : known.initialMembers().keySet();
+        if (!told.equals(initialMembers) && Collections.disjoint(ever, told)) {
             ClusterId other = ClusterId.of(told, partitioner.partitions());
-            return new Beginning(other, known, partitioner, false, founds);
+            return new Beginning(other, known, partitioner, false, bootstraps);
         }
         LOG.warn("--cluster is used only to locate members: {}", difference(told, members));
         return unchanged;
     }
 
     /**
-     * Whoever was started again before any other founder has spoken to it. A folder of a version
+     * Whoever was started again before any other founder has spoken to it. A directory of a version
      * that kept no lives may be a member's.
      */
     private static boolean hasMetNobody(AgreementFile.Content known, Lives lives) {
-        return known.founders().size() > 1 && !lives.own().isEmpty() && lives.others().isEmpty();
+        return known.initialMembers().size() > 1
+                && !lives.own().isEmpty()
+                && lives.others().isEmpty();
     }
 
     private static String difference(Set<NodeId> told, Set<NodeId> members) {
@@ -158,14 +166,15 @@ record Beginning(
 
     /**
      * Whoever is the only member has nobody to tell it what it has forgotten, so it looks whether
-     * its files contradict each other. A copy of the whole folder never does.
+     * its files contradict each other. A copy of the whole directory never does.
      */
     private static void mustBeOfOneTime(
-            Identity identity, ClaimedFolder folder, Membership membership) throws StartException {
+            Identity identity, ClaimedFolder directory, Membership membership)
+            throws StartException {
         if (!membership.states().keySet().equals(Set.of(identity.id()))) {
             return;
         }
-        Lives lives = LivesFile.find(folder.lives());
+        Lives lives = LivesFile.find(directory.lives());
         Set<NodeId> others = new TreeSet<>(lives.others().keySet());
         others.removeAll(membership.former());
         if (!others.isEmpty()) {
@@ -177,7 +186,7 @@ record Beginning(
                             + " coterie.agreement and give --join with the address of another"
                             + " member");
         }
-        if (!lives.own().isEmpty() && folder.lacksShards()) {
+        if (!lives.own().isEmpty() && directory.lacksShards()) {
             throw mixed(
                     identity,
                     "the node has run before, but shards are missing. Restore a copy of the whole"
@@ -190,42 +199,43 @@ record Beginning(
         return new StartException("data directory " + identity.data() + " is inconsistent: " + how);
     }
 
-    private static Beginning founding(Identity identity, Settings settings, ClaimedFolder folder)
+    private static Beginning initial(Identity identity, Settings settings, ClaimedFolder directory)
             throws StartException {
         ClusterId cluster = ClusterId.of(identity.cluster().keySet(), settings.partitions());
         List<Member> members = identity.cluster().keySet().stream().map(Member::of).toList();
         Map<NodeId, Address> addresses = new TreeMap<>();
         identity.cluster().forEach((id, peer) -> addresses.put(id, new Address(peer, null)));
-        AgreedState founding =
-                AgreedState.founding(Ring.founding(members, settings.partitions()), addresses);
-        mustBeOfOneTime(identity, folder, founding.membership());
-        Snapshot log = Founding.snapshot(founding, settings.voters());
-        return begun(folder, cluster, identity.cluster(), log);
+        AgreedState initial =
+                AgreedState.initial(Ring.initial(members, settings.partitions()), addresses);
+        mustBeOfOneTime(identity, directory, initial.membership());
+        Snapshot log = Founding.snapshot(initial, settings.voters());
+        return begun(directory, cluster, identity.cluster(), log);
     }
 
     private static Beginning joined(
-            Identity identity, Identity.Join join, ClaimedFolder folder, PeerGuard guard)
+            Identity identity, Identity.Join join, ClaimedFolder directory, PeerGuard guard)
             throws StartException {
-        NodeId node = folder.node();
+        NodeId node = directory.node();
         if (node != null && !node.equals(identity.id())) {
             throw new StartException(
                     "data directory " + identity.data() + " belongs to the node " + node);
         }
-        JoinAnswer.Joined joined = Joining.ask(identity, join, folder.cluster(), guard);
-        return begun(folder, joined.cluster(), new TreeMap<>(), joined.log());
+        JoinAnswer.Joined joined = Joining.ask(identity, join, directory.cluster(), guard);
+        return begun(directory, joined.cluster(), new TreeMap<>(), joined.log());
     }
 
     private static Beginning begun(
-            ClaimedFolder folder,
+            ClaimedFolder directory,
             ClusterId cluster,
-            SortedMap<NodeId, HostPort> founders,
+            SortedMap<NodeId, HostPort> initialMembers,
             Snapshot log)
             throws StartException {
         LogState state = PaxosLog.begin(log, new SecureRandom());
-        AgreementFile.Content content = new AgreementFile.Content(founders, state);
+        AgreementFile.Content content = new AgreementFile.Content(initialMembers, state);
         Partitioner partitioner = partitioner(state);
-        AgreementFile.begin(folder.agreement(), content);
-        return new Beginning(cluster, content, partitioner, true, !content.founders().isEmpty());
+        AgreementFile.begin(directory.metadataLog(), content);
+        return new Beginning(
+                cluster, content, partitioner, true, !content.initialMembers().isEmpty());
     }
 
     private static Partitioner partitioner(LogState state) throws StartException {

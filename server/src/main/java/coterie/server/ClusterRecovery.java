@@ -52,16 +52,17 @@ public final class ClusterRecovery implements AutoCloseable {
     /**
      * Reads what the nodes know.
      *
-     * @param folders data folders
+     * @param directories data directories
      * @param files to which others were exported
      * @throws StartException naming the first that cannot be used, and why
      */
-    public static ClusterRecovery open(List<Path> folders, List<Path> files, RandomGenerator random)
+    public static ClusterRecovery open(
+            List<Path> directories, List<Path> files, RandomGenerator random)
             throws StartException {
         ClusterRecovery recovery = new ClusterRecovery(random);
         try {
-            for (Path folder : folders) {
-                recovery.addFolder(folder);
+            for (Path directory : directories) {
+                recovery.addDirectory(directory);
             }
             for (Path file : files) {
                 recovery.addFile(file);
@@ -73,7 +74,7 @@ public final class ClusterRecovery implements AutoCloseable {
         return recovery;
     }
 
-    private void addFolder(Path path) throws StartException {
+    private void addDirectory(Path path) throws StartException {
         if (!Files.isDirectory(path)) {
             throw new StartException("there is no directory " + path);
         }
@@ -86,7 +87,7 @@ public final class ClusterRecovery implements AutoCloseable {
         claims.add(claim);
         ClusterId cluster = claim.cluster();
         NodeId node = claim.node();
-        AgreementFile.Content content = AgreementFile.find(claim.agreement());
+        AgreementFile.Content content = AgreementFile.find(claim.metadataLog());
         if (cluster == null || node == null) {
             throw new StartException(path + " is not a data directory");
         }
@@ -130,11 +131,11 @@ public final class ClusterRecovery implements AutoCloseable {
 
     private static DurableFile file(Path path) throws StartException {
         Path name = path.getFileName();
-        Path folder = path.toAbsolutePath().getParent();
-        if (name == null || folder == null || Files.isDirectory(path)) {
+        Path directory = path.toAbsolutePath().getParent();
+        if (name == null || directory == null || Files.isDirectory(path)) {
             throw new StartException(path + " is not a file");
         }
-        return new DurableFile(folder, name.toString());
+        return new DurableFile(directory, name.toString());
     }
 
     private static StartException unusable(Path path, IOException e) {
@@ -174,25 +175,28 @@ public final class ClusterRecovery implements AutoCloseable {
     }
 
     /**
-     * Begins the new generation in all folders. What they knew before is kept beside.
+     * Begins the new generation in all directories. What they knew before is kept beside.
      *
-     * @throws StartException where a folder cannot be written; to begin anew does no harm then
+     * @throws StartException where a directory cannot be written; to begin again does no harm then
      */
     public void carryOut(RecoveryPlan plan) throws StartException {
         SortedMap<NodeId, LogState> before = new TreeMap<>();
         known.forEach((node, one) -> before.put(node, one.content().state()));
-        Bytes goOn = Bytes.copyOf(AgreedCodec.encode(new Command.GoOn(plan.epoch())));
-        SortedMap<NodeId, LogState> after = PaxosLog.recover(before, plan.voters(), goOn, random);
+        Bytes proceed = Bytes.copyOf(AgreedCodec.encode(new Command.GoOn(plan.epoch())));
+        SortedMap<NodeId, LogState> after =
+                PaxosLog.recover(before, plan.voters(), proceed, random);
         for (ClaimedFolder claim : claims) {
             NodeId node = claim.node();
             Known one = node == null ? null : known.get(node);
             LogState state = node == null ? null : after.get(node);
             if (one != null && state != null) {
-                Path folder = one.survivor().path();
-                export(one, file(folder.resolve("coterie.agreement.before-" + state.generation())));
+                Path directory = one.survivor().path();
+                export(
+                        one,
+                        file(directory.resolve("coterie.agreement.before-" + state.generation())));
                 AgreementFile.begin(
-                        claim.agreement(),
-                        new AgreementFile.Content(one.content().founders(), state));
+                        claim.metadataLog(),
+                        new AgreementFile.Content(one.content().initialMembers(), state));
             }
         }
     }
@@ -223,7 +227,7 @@ public final class ClusterRecovery implements AutoCloseable {
         }
     }
 
-    /** Lets the folders go. */
+    /** Lets the directories go. */
     @Override
     public void close() {
         for (ClaimedFolder claim : claims) {

@@ -96,7 +96,7 @@ final class Events implements EventListener {
                 "coterie.peer.refused.handshakes",
                 "Peer connections that this node rejected",
                 () ->
-                        transport.statistics().refusedHandshakes().values().stream()
+                        transport.statistics().rejectedHandshakes().values().stream()
                                 .mapToLong(Long::longValue)
                                 .sum());
         meters.gauge(

@@ -16,7 +16,8 @@ public record Farewell(Kind kind, String words) {
         /** It founded a cluster that was founded before; its disk has forgotten that. */
         FORGETFUL,
         /**
-         * Another process runs as this node, perhaps from the folder that this one's is a copy of.
+         * Another process runs as this node, perhaps from the directory that this one's is a copy
+         * of.
          */
         RUNS_TWICE
     }

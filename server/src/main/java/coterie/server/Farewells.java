@@ -32,42 +32,42 @@ final class Farewells implements PeerListener {
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
     /** How long founders may take to let in one who has forgotten that they have founded. */
-    private static final Duration FOUNDERS_PATIENCE = Duration.ofSeconds(3);
+    private static final Duration INITIAL_MEMBERS_TIMEOUT = Duration.ofSeconds(3);
 
     private final Node node;
     private final PeerTransport transport;
     private final Gate gate;
     private final Consumer<Farewell> listener;
-    private final boolean founds;
+    private final boolean bootstraps;
     private final ShardLoop loop;
     private AgreedState known;
     private boolean isTurnedAway;
     private boolean isSaid;
 
     /**
-     * @param agreement that has not started
-     * @param founds whether it founds a cluster with this start
+     * @param metadataLog that has not started
+     * @param bootstraps whether it founds a cluster with this start
      * @param gate closed when there is something to say
      * @param listener hears of it, on the first loop
      */
     Farewells(
             Node node,
             PeerTransport transport,
-            Agreement agreement,
-            boolean founds,
+            Agreement metadataLog,
+            boolean bootstraps,
             Gate gate,
             Consumer<Farewell> listener) {
         this.node = node;
         this.transport = transport;
-        this.founds = founds;
+        this.bootstraps = bootstraps;
         this.gate = gate;
         this.listener = listener;
         this.loop = transport.shards().getFirst();
         this.known = node.agreed();
-        agreement.follow(this::agreed);
+        metadataLog.follow(this::agreed);
     }
 
-    /** The folder may know it already. */
+    /** The directory may know it already. */
     void start() {
         loop.mailbox().post(() -> agreed(known));
     }
@@ -147,10 +147,10 @@ final class Farewells implements PeerListener {
     @Override
     public void ahead(NodeId stranger, Epoch epoch) {
         node.ahead(stranger, epoch);
-        if (founds) {
-            long patience = transport.peers().isEmpty() ? 0 : FOUNDERS_PATIENCE.toNanos();
+        if (bootstraps) {
+            long timeout = transport.peers().isEmpty() ? 0 : INITIAL_MEMBERS_TIMEOUT.toNanos();
             loop.mailbox()
-                    .post(() -> loop.environment().after(patience, () -> believe(stranger, epoch)));
+                    .post(() -> loop.environment().after(timeout, () -> believe(stranger, epoch)));
         }
     }
 
@@ -174,8 +174,8 @@ final class Farewells implements PeerListener {
             isSaid = true;
             gate.close(words);
             Farewell farewell = new Farewell(kind, words);
-            long patience = kind == Farewell.Kind.IN_ORDER ? 0 : LAST_WORDS.toNanos();
-            loop.environment().after(patience, () -> listener.accept(farewell));
+            long timeout = kind == Farewell.Kind.IN_ORDER ? 0 : LAST_WORDS.toNanos();
+            loop.environment().after(timeout, () -> listener.accept(farewell));
         }
     }
 

@@ -29,10 +29,10 @@ import org.jspecify.annotations.Nullable;
 final class HttpSide {
 
     /** How long requests that have begun may take to be answered once the node stops. */
-    static final Duration ANSWER_PATIENCE = Duration.ofSeconds(10);
+    static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
 
     /** How long their clients may then take to receive the answers. */
-    private static final Duration RECEIPT_PATIENCE = Duration.ofSeconds(60);
+    private static final Duration RECEIPT_TIMEOUT = Duration.ofSeconds(60);
 
     private final HttpEdge api;
     private final @Nullable ServerSSLOptions tls;
@@ -95,21 +95,21 @@ final class HttpSide {
 
     /** Waits until what has begun is answered, and the answers have left. */
     void drain() throws InterruptedException {
-        await(api::running, ANSWER_PATIENCE);
-        await(api::leaving, RECEIPT_PATIENCE);
+        await(api::running, RESPONSE_TIMEOUT);
+        await(api::leaving, RECEIPT_TIMEOUT);
     }
 
-    private static void await(IntSupplier left, Duration patience) throws InterruptedException {
+    private static void await(IntSupplier left, Duration timeout) throws InterruptedException {
         long begun = System.nanoTime();
-        while (left.getAsInt() > 0 && System.nanoTime() - begun < patience.toNanos()) {
+        while (left.getAsInt() > 0 && System.nanoTime() - begun < timeout.toNanos()) {
             Thread.sleep(5);
         }
     }
 
     /** Closes the port and each connection once its request is answered, or after the time. */
-    Future<Void> shutdown(Duration patience) {
+    Future<Void> shutdown(Duration timeout) {
         synchronized (servers) {
-            return Future.join(servers.stream().map(server -> server.shutdown(patience)).toList())
+            return Future.join(servers.stream().map(server -> server.shutdown(timeout)).toList())
                     .mapEmpty();
         }
     }

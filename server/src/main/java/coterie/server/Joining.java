@@ -30,29 +30,29 @@ import org.slf4j.LoggerFactory;
  */
 final class Joining {
 
-    /** How long it asks again while another change is under way, or no majority is there. */
-    static final Duration PATIENCE = Duration.ofMinutes(5);
+    /** How long it asks again while another change is in progress, or no majority is there. */
+    static final Duration TIMEOUT = Duration.ofMinutes(5);
 
     private static final Logger LOG = LoggerFactory.getLogger(Joining.class);
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
     /** Longer than a member takes for an answer. */
-    private static final Duration ANSWER_PATIENCE = Duration.ofSeconds(40);
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(40);
 
     private final HostPort contact;
-    private final byte[] question;
+    private final byte[] query;
     private final PeerGuard guard;
 
-    private Joining(HostPort contact, byte[] question, PeerGuard guard) {
+    private Joining(HostPort contact, byte[] query, PeerGuard guard) {
         this.guard = guard;
         this.contact = contact;
-        this.question = question;
+        this.query = query;
     }
 
     /**
      * Asks until there is an answer that counts.
      *
-     * @param cluster the one that the folder belongs to, or null
+     * @param cluster the one that the directory belongs to, or null
      * @throws StartException where this node is not to become a member
      */
     static JoinAnswer.Joined ask(
@@ -96,7 +96,7 @@ final class Joining {
     }
 
     private JoinAnswer.Joined ask(Vertx vertx) throws StartException, InterruptedException {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         String said = "";
         while (true) {
             String trouble;
@@ -104,15 +104,15 @@ final class Joining {
                 case JoinAnswer.Joined joined -> {
                     return joined;
                 }
-                case JoinAnswer.Refused refused -> {
-                    trouble = contact + " says: " + refused.detail();
-                    if (!refused.reason().mayPass() || System.nanoTime() - deadline > 0) {
+                case JoinAnswer.Refused rejected -> {
+                    trouble = contact + " says: " + rejected.detail();
+                    if (!rejected.reason().mayPass() || System.nanoTime() - deadline > 0) {
                         throw new StartException("cannot join: " + trouble);
                     }
                 }
             }
             if (!trouble.equals(said)) {
-                LOG.info("cannot join yet; retrying for {} min: {}", PATIENCE.toMinutes(), trouble);
+                LOG.info("cannot join yet; retrying for {} min: {}", TIMEOUT.toMinutes(), trouble);
                 said = trouble;
             }
             Thread.sleep(PAUSE);
@@ -122,7 +122,7 @@ final class Joining {
     private JoinAnswer askOnce(Vertx vertx) throws StartException, InterruptedException {
         try {
             byte[] answer =
-                    StrangerCall.ask(vertx, guard, contact, question, ANSWER_PATIENCE)
+                    StrangerCall.ask(vertx, guard, contact, query, RESPONSE_TIMEOUT)
                             .toCompletionStage()
                             .toCompletableFuture()
                             .get();
@@ -133,8 +133,8 @@ final class Joining {
         } catch (ExecutionException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();
             if (cause instanceof StrangerCall.Failure failure
-                    && (failure.refusal() == RefusalReason.NO_ANSWER
-                            || failure.refusal() == RefusalReason.OVERLOADED)) {
+                    && (failure.rejection() == RefusalReason.NO_ANSWER
+                            || failure.rejection() == RefusalReason.OVERLOADED)) {
                 return new JoinAnswer.Refused(
                         JoinAnswer.Reason.NOT_AGREED, String.valueOf(failure.getMessage()));
             }

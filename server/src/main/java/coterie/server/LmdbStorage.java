@@ -20,16 +20,16 @@ import java.util.SortedSet;
 /** A node's {@code Storage}, backed by a data directory of LMDB environments. */
 final class LmdbStorage implements Storage {
 
-    private final DataFolder folder;
+    private final DataFolder directory;
     private final Partitioner partitioner;
 
-    private LmdbStorage(DataFolder folder, Partitioner partitioner) {
-        this.folder = folder;
+    private LmdbStorage(DataFolder directory, Partitioner partitioner) {
+        this.directory = directory;
         this.partitioner = partitioner;
     }
 
     /**
-     * Has nobody else use the node's folder.
+     * Has nobody else use the node's directory.
      *
      * @throws StartException where another process has it, or it cannot be used
      */
@@ -37,12 +37,12 @@ final class LmdbStorage implements Storage {
         try {
             return ClaimedFolder.claim(identity.data());
         } catch (IOException e) {
-            throw refused(identity, e);
+            throw rejected(identity, e);
         }
     }
 
     /**
-     * Opens a node's folder. If this returns, the folder is not the claim's any more.
+     * Opens a node's directory. If this returns, the directory is not the claim's any more.
      *
      * @throws StartException where it belongs elsewhere, or cannot be used
      */
@@ -66,14 +66,14 @@ final class LmdbStorage implements Storage {
                                 },
                                 storage.syncInterval());
         try {
-            DataFolder folder = claimed.open(beginning.cluster(), identity.id(), told);
-            return new LmdbStorage(folder, beginning.partitioner());
+            DataFolder directory = claimed.open(beginning.cluster(), identity.id(), told);
+            return new LmdbStorage(directory, beginning.partitioner());
         } catch (IOException e) {
-            throw refused(identity, e);
+            throw rejected(identity, e);
         }
     }
 
-    /** Lets a folder go that was not opened. */
+    /** Lets a directory go that was not opened. */
     static void giveBack(ClaimedFolder claimed) {
         try {
             claimed.close();
@@ -82,7 +82,7 @@ final class LmdbStorage implements Storage {
         }
     }
 
-    private static StartException refused(Identity identity, IOException e) {
+    private static StartException rejected(Identity identity, IOException e) {
         return e instanceof FolderRefusedException
                 ? new StartException(String.valueOf(e.getMessage()), e)
                 : new StartException(
@@ -95,39 +95,42 @@ final class LmdbStorage implements Storage {
 
     @Override
     public int shards() {
-        return folder.shardMap().shards();
+        return directory.shardMap().shards();
     }
 
     @Override
-    public DurableFile agreement() {
-        return folder.agreement();
+    public DurableFile metadataLog() {
+        return directory.metadataLog();
     }
 
     @Override
     public DurableFile lives() {
-        return folder.lives();
+        return directory.lives();
     }
 
     @Override
     public long fileIdentity() throws StartException {
         try {
-            return folder.fileIdentity();
+            return directory.fileIdentity();
         } catch (IOException e) {
             throw new StartException(
-                    "data directory " + folder.path() + " cannot be used: " + FileProblem.reason(e),
+                    "data directory "
+                            + directory.path()
+                            + " cannot be used: "
+                            + FileProblem.reason(e),
                     e);
         }
     }
 
     @Override
     public DurableFile address() {
-        return folder.address();
+        return directory.address();
     }
 
     @Override
     public StorageEngine open(int shard, Mailbox mailbox) {
         try {
-            return folder.openShard(shard, partitioner, mailbox);
+            return directory.openShard(shard, partitioner, mailbox);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -136,7 +139,7 @@ final class LmdbStorage implements Storage {
     @Override
     public void release() {
         try {
-            folder.close();
+            directory.close();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -145,7 +148,7 @@ final class LmdbStorage implements Storage {
     @Override
     public void abandon() {
         try {
-            folder.abandon();
+            directory.abandon();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -153,31 +156,31 @@ final class LmdbStorage implements Storage {
 
     @Override
     public void finishUpgrade() throws IOException {
-        folder.finishUpgrade();
+        directory.finishUpgrade();
     }
 
     @Override
     public void useNewestFormat() throws IOException {
-        folder.useNewestFormat();
+        directory.useNewestFormat();
     }
 
     @Override
     public DurableFile collected() {
-        return folder.collected();
+        return directory.collected();
     }
 
     @Override
     public FolderImage image() throws IOException {
-        return folder.image();
+        return directory.image();
     }
 
     @Override
     public SortedSet<String> buckets(boolean ofCells) throws IOException {
-        return folder.buckets(ofCells);
+        return directory.buckets(ofCells);
     }
 
     @Override
     public int madeBy() {
-        return folder.madeBy();
+        return directory.madeBy();
     }
 }

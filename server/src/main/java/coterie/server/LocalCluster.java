@@ -36,9 +36,9 @@ public final class LocalCluster {
     private static final int LAST_PORT = 65_535;
 
     /** Between these the clients' ports are chosen where nobody says which. */
-    private static final int LEAST_CHOSEN = 10_000;
+    private static final int MIN_CHOSEN = 10_000;
 
-    private static final int MOST_CHOSEN = 30_000;
+    private static final int MAX_CHOSEN = 30_000;
 
     private final Settings settings;
     private final ProcessShare host;
@@ -50,7 +50,7 @@ public final class LocalCluster {
      *
      * @param nodes how many, at least 1
      * @param httpPort of the first node; the others follow. 0 takes some that are free
-     * @param data with a folder for each node
+     * @param data with a directory for each node
      * @param host its cores and memory are shared among the nodes
      * @throws StartException where no free ports for peers are found
      */
@@ -113,7 +113,7 @@ public final class LocalCluster {
     private static int chosen(int count) throws StartException {
         SplittableRandom random = new SplittableRandom();
         for (int i = 0; i < PORTS_TRIED; i++) {
-            int first = random.nextInt(LEAST_CHOSEN, MOST_CHOSEN);
+            int first = random.nextInt(MIN_CHOSEN, MAX_CHOSEN);
             if (IntStream.range(first, first + count).allMatch(LocalCluster::isFree)) {
                 return first;
             }
@@ -194,8 +194,8 @@ public final class LocalCluster {
                 } catch (ExecutionException e) {
                     Throwable cause = e.getCause() == null ? e : e.getCause();
                     failure =
-                            cause instanceof StartException refused
-                                    ? refused
+                            cause instanceof StartException rejected
+                                    ? rejected
                                     : new StartException("a node failed: " + cause, cause);
                 }
             }

@@ -27,7 +27,7 @@ record NodeBackups(
         ClusterId founded,
         ClusterView cluster,
         Storage storage,
-        AgreementParts agreement,
+        AgreementParts metadataLog,
         RepairStatus repair,
         CollectionMark mark,
         Gate gate)
@@ -39,7 +39,7 @@ record NodeBackups(
         long nowMillis = System.currentTimeMillis();
         RepairStatus.Comparisons compared = await(repair::comparisons);
         String ring = ringOf(cluster.agreed());
-        Snapshot agreed = await(agreement::present);
+        Snapshot agreed = await(metadataLog::present);
         try (FolderImage image = storage.image()) {
             if (ring.isEmpty() || !ring.equals(ringOf(cluster.agreed()))) {
                 throw new IOException(
@@ -66,10 +66,10 @@ record NodeBackups(
         }
     }
 
-    private static <T> T await(Consumer<Consumer<T>> question) {
+    private static <T> T await(Consumer<Consumer<T>> request) {
         CompletableFuture<T> answer = new CompletableFuture<>();
-        question.accept(answer::complete);
-        return answer.orTimeout(Steps.PATIENCE.toMillis(), TimeUnit.MILLISECONDS).join();
+        request.accept(answer::complete);
+        return answer.orTimeout(Steps.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).join();
     }
 
     @Override

@@ -31,7 +31,7 @@ record OwnAddress(HostPort listens, @Nullable HostPort listed, HostPort found) {
             throws StartException {
         try {
             OwnAddress before = read(file);
-            OwnAddress now = now(identity, known.founders().get(identity.id()), before);
+            OwnAddress now = now(identity, known.initialMembers().get(identity.id()), before);
             if (!now.equals(before)) {
                 write(now, file);
             }
@@ -58,14 +58,14 @@ record OwnAddress(HostPort listens, @Nullable HostPort listed, HostPort found) {
     /**
      * Where it is found now.
      *
-     * @param founding where it was to be found when it founded the cluster, or null if it did not
+     * @param initial where it was to be found when it founded the cluster, or null if it did not
      * @param before as it was at the last start, or null where that is not known
      */
     static OwnAddress now(
-            Identity identity, @Nullable HostPort founding, @Nullable OwnAddress before) {
+            Identity identity, @Nullable HostPort initial, @Nullable OwnAddress before) {
         HostPort listens = identity.peer();
         HostPort listed = identity.cluster().get(identity.id());
-        HostPort listedBefore = before == null ? founding : before.listed();
+        HostPort listedBefore = before == null ? initial : before.listed();
         HostPort foundBefore = before == null ? listedBefore : before.found();
         HostPort found;
         if (listed != null && !listed.equals(listedBefore)) {

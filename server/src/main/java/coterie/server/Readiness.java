@@ -20,19 +20,19 @@ import org.jspecify.annotations.Nullable;
 final class Readiness {
 
     /** How long it waits for members that may yet be reached. */
-    static final Duration PATIENCE = Duration.ofSeconds(5);
+    static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     /** How long it waits for a member whose address answered that nobody is there. */
-    static final Duration ABSENT_PATIENCE = Duration.ofSeconds(1);
+    static final Duration ABSENT_TIMEOUT = Duration.ofSeconds(1);
 
     /** How long it waits for a lease on the ring where a majority of the members lets it in. */
-    static final Duration LEASE_PATIENCE = Duration.ofSeconds(15);
+    static final Duration LEASE_TIMEOUT = Duration.ofSeconds(15);
 
     /**
      * How long others may take it for a second process of its name: longer than they take to notice
      * that the machine of the first one is gone.
      */
-    static final Duration TWICE_PATIENCE = Duration.ofSeconds(15);
+    static final Duration DUPLICATE_TIMEOUT = Duration.ofSeconds(15);
 
     private static final long PAUSE_MILLIS = 5;
 
@@ -40,18 +40,23 @@ final class Readiness {
     private final PeerTransport transport;
     private final Gate gate;
     private final Farewells farewells;
-    private final boolean founds;
+    private final boolean bootstraps;
     private final long startedNanos = System.nanoTime();
 
     /**
-     * @param founds whether the node founds a cluster with this start
+     * @param bootstraps whether the node founds a cluster with this start
      */
-    Readiness(Node node, PeerTransport transport, Gate gate, Farewells farewells, boolean founds) {
+    Readiness(
+            Node node,
+            PeerTransport transport,
+            Gate gate,
+            Farewells farewells,
+            boolean bootstraps) {
         this.node = node;
         this.transport = transport;
         this.gate = gate;
         this.farewells = farewells;
-        this.founds = founds;
+        this.bootstraps = bootstraps;
     }
 
     /**
@@ -62,11 +67,12 @@ final class Readiness {
     boolean await() throws InterruptedException {
         while (!gate.isClosedForGood()) {
             List<PeerStatus> peers = transport.peers();
-            PeerStatus refuses = refusing(peers);
-            if (refuses != null) {
-                gate.stayClosed("the node is starting: " + refuses.refusalDetail());
-                if (refuses.refusal() == RefusalReason.RUNS_TWICE && hasWaited(TWICE_PATIENCE)) {
-                    farewells.runsTwice(refuses.id(), refuses.refusalDetail());
+            PeerStatus rejects = rejecting(peers);
+            if (rejects != null) {
+                gate.stayClosed("the node is starting: " + rejects.rejectionDetail());
+                if (rejects.rejection() == RefusalReason.RUNS_TWICE
+                        && hasWaited(DUPLICATE_TIMEOUT)) {
+                    farewells.runsTwice(rejects.id(), rejects.rejectionDetail());
                 }
             } else if (canServe(peers)) {
                 gate.open();
@@ -78,18 +84,18 @@ final class Readiness {
     }
 
     /**
-     * A peer whose refusal counts for all, or null. What other reasons say may be true of the peer
-     * as well as of this node, so they count only where nobody lets this node in.
+     * A peer whose rejection counts for all, or null. What other reasons say may be true of the
+     * peer as well as of this node, so they count only where nobody lets this node in.
      */
-    private @Nullable PeerStatus refusing(List<PeerStatus> peers) {
+    private @Nullable PeerStatus rejecting(List<PeerStatus> peers) {
         boolean isLetIn = peers.stream().anyMatch(PeerStatus::connected);
         for (PeerStatus peer : peers) {
             boolean counts =
-                    switch (peer.refusal()) {
+                    switch (peer.rejection()) {
                         case FORMER_MEMBER, RUNS_TWICE -> true;
                         case UNKNOWN_NODE, OTHER_FOUNDERS, INCOMPATIBLE_VERSION -> !isLetIn;
                         // A member goes on alone where its peers' addresses were given to others.
-                        case OTHER_CLUSTER, UNTRUSTED -> !isLetIn && founds;
+                        case OTHER_CLUSTER, UNTRUSTED -> !isLetIn && bootstraps;
                         case null, default -> false;
                     };
             if (counts) {
@@ -99,8 +105,8 @@ final class Readiness {
         return null;
     }
 
-    private boolean hasWaited(Duration patience) {
-        return System.nanoTime() - startedNanos >= patience.toNanos();
+    private boolean hasWaited(Duration timeout) {
+        return System.nanoTime() - startedNanos >= timeout.toNanos();
     }
 
     private boolean canServe(List<PeerStatus> peers) {
@@ -113,10 +119,8 @@ final class Readiness {
         // lease before the cluster has begun to agree, which takes all founders, nor needs one.
         boolean isComplete = all && node.hasLease(now) && node.isVerified();
         boolean lacksAbsentAlone =
-                known && !all && node.mayServeStrict(now) && hasWaited(ABSENT_PATIENCE);
+                known && !all && node.mayServeStrict(now) && hasWaited(ABSENT_TIMEOUT);
         boolean waitsForLease = isMajority && !node.mayServeStrict(now);
-        return isComplete
-                || lacksAbsentAlone
-                || hasWaited(waitsForLease ? LEASE_PATIENCE : PATIENCE);
+        return isComplete || lacksAbsentAlone || hasWaited(waitsForLease ? LEASE_TIMEOUT : TIMEOUT);
     }
 }

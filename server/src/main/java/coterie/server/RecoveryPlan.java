@@ -35,7 +35,7 @@ public record RecoveryPlan(
     static final long EPOCHS_AHEAD = 1_000_000;
 
     /** More voters would make no difference worth their messages. */
-    private static final int MOST_VOTERS = 5;
+    private static final int MAX_VOTERS = 5;
 
     public RecoveryPlan {
         voters = List.copyOf(voters);
@@ -71,7 +71,7 @@ public record RecoveryPlan(
         if (here.isEmpty()) {
             throw new StartException("none of the given data directories can continue the cluster");
         }
-        refuseIfTheyAgree(survivors, longest);
+        rejectIfTheyAgree(survivors, longest);
         return new RecoveryPlan(
                 longest.knownAs(),
                 longest,
@@ -102,7 +102,7 @@ public record RecoveryPlan(
     }
 
     /** A majority of the voters needs no recovery, and would be split from the rest by one. */
-    private static void refuseIfTheyAgree(List<Survivor> survivors, Survivor longest)
+    private static void rejectIfTheyAgree(List<Survivor> survivors, Survivor longest)
             throws StartException {
         Recollection knows = longest.knows();
         int votes = 0;
@@ -125,7 +125,7 @@ public record RecoveryPlan(
 
     /** An odd number bears as many failures as the even one above it; two keep each other's log. */
     private static List<NodeId> voters(List<NodeId> here) {
-        int count = Math.min(MOST_VOTERS, here.size());
+        int count = Math.min(MAX_VOTERS, here.size());
         return here.stream().sorted().limit(count == 4 ? 3 : count).toList();
     }
 

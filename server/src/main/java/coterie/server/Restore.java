@@ -49,7 +49,7 @@ public final class Restore {
 
     private static final Comparator<BackupFile> BY_AGREEMENT =
             Comparator.comparing((BackupFile one) -> one.agreed().membership().epoch())
-                    .thenComparing(one -> one.agreement().slot());
+                    .thenComparing(one -> one.metadataLog().slot());
 
     private Restore() {}
 
@@ -59,7 +59,7 @@ public final class Restore {
      * @param others what each other member says now
      */
     public static void alone(
-            BackupFile backup, Map<String, BackupSource.Horizon> others, Path folder)
+            BackupFile backup, Map<String, BackupSource.Horizon> others, Path directory)
             throws IOException {
         BackupFile.Manifest manifest = backup.manifest();
         for (Map.Entry<String, BackupSource.Horizon> other : others.entrySet()) {
@@ -91,9 +91,9 @@ public final class Restore {
                 backup,
                 new ClusterId(manifest.founded()),
                 new NodeId(manifest.node()),
-                backup.agreement(),
+                backup.metadataLog(),
                 true,
-                folder);
+                directory);
     }
 
     /**
@@ -106,14 +106,14 @@ public final class Restore {
     }
 
     /**
-     * For one node of a cluster that begins anew from these backups. Its log and its id follow from
-     * them alone, so all nodes that are given the same find together, and none mixes with a node
-     * that was not restored.
+     * For one node of a cluster that begins again from these backups. Its log and its id follow
+     * from them alone, so all nodes that are given the same find together, and none mixes with a
+     * node that was not restored.
      *
      * @param node that starts without data if none of the backups is its own
      * @return the new cluster's id
      */
-    public static ClusterId withAll(List<BackupFile> backups, NodeId node, Path folder)
+    public static ClusterId withAll(List<BackupFile> backups, NodeId node, Path directory)
             throws IOException {
         BackupFile newest = newest(backups);
         SortedMap<String, BackupFile> byNode = new TreeMap<>();
@@ -135,7 +135,7 @@ public final class Restore {
                                         UUID.nameUUIDFromBytes(all.getBytes(UTF_8))
                                                 .getMostSignificantBits()));
         Epoch epoch = new Epoch(was.membership().epoch().value() + EPOCHS_SKIPPED);
-        AgreedState anew =
+        AgreedState fromScratch =
                 new AgreedState(
                                 was.membership(),
                                 was.addresses(),
@@ -150,9 +150,9 @@ public final class Restore {
                 byNode.getOrDefault(node.value(), newest),
                 id,
                 node,
-                Founding.snapshot(anew, VOTERS),
+                Founding.snapshot(fromScratch, VOTERS),
                 false,
-                folder);
+                directory);
         return id;
     }
 
@@ -221,17 +221,17 @@ public final class Restore {
             BackupFile backup,
             ClusterId founded,
             NodeId node,
-            Snapshot agreement,
+            Snapshot metadataLog,
             boolean isAlone,
-            Path folder)
+            Path directory)
             throws IOException {
         BackupFile.Manifest manifest = backup.manifest();
         boolean isOwn = manifest.node().equals(node.value());
         if (isOwn) {
             backup.check();
         }
-        try (RestoreTarget _ = RestoreTarget.begin(folder);
-                ClaimedFolder claimed = ClaimedFolder.claim(folder)) {
+        try (RestoreTarget _ = RestoreTarget.begin(directory);
+                ClaimedFolder claimed = ClaimedFolder.claim(directory)) {
             for (int next = 0; isOwn && next < manifest.shards(); next++) {
                 int shard = next;
                 backup.readShard(
@@ -240,21 +240,21 @@ public final class Restore {
                             try {
                                 claimed.restore(shard, rows, isAlone);
                             } catch (IOException e) {
-                                throw cannotWrite(folder, e);
+                                throw cannotWrite(directory, e);
                             }
                         });
             }
-            claimed.agreement().write(AgreementFile.encode(BackupFile.withoutVotes(agreement)));
+            claimed.metadataLog().write(AgreementFile.encode(BackupFile.withoutVotes(metadataLog)));
             claimed.label(founded, node, manifest.shards(), manifest.release());
         }
     }
 
     /** A full disk can also show as a partial write or as missing native code. */
-    private static IOException cannotWrite(Path folder, IOException e) {
+    private static IOException cannotWrite(Path directory, IOException e) {
         String reason = FileProblem.reason(e);
-        if (folder.toFile().getUsableSpace() < NEARLY_FULL_BYTES) {
+        if (directory.toFile().getUsableSpace() < NEARLY_FULL_BYTES) {
             reason = "the disk is full";
         }
-        return new IOException("cannot write to " + folder + ": " + reason, e);
+        return new IOException("cannot write to " + directory + ": " + reason, e);
     }
 }

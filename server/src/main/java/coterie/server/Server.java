@@ -54,7 +54,7 @@ public final class Server {
     private final Vertx vertx;
     private final PeerTransport transport;
     private final ShardStores stores;
-    private final AgreementParts agreement;
+    private final AgreementParts metadataLog;
     private final LivesFile lives;
     private final Node node;
     private final DiskRegistry disks;
@@ -83,7 +83,7 @@ public final class Server {
         this.settings = settings;
         this.isFirst = beginning.isFirst();
         ClusterId clusterId = beginning.cluster();
-        AgreementFile.Content found = beginning.agreement();
+        AgreementFile.Content found = beginning.metadataLog();
         Address own = OwnAddress.of(identity, found, storage.address());
         long life = new SecureRandom().nextLong(1, Long.MAX_VALUE);
         this.vertx = vertx;
@@ -95,7 +95,7 @@ public final class Server {
                         host.broken());
         this.stores = new ShardStores(storage, identity.data(), transport.shards(), host.version());
         PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-        this.agreement =
+        this.metadataLog =
                 new AgreementParts(
                         identity,
                         own,
@@ -112,17 +112,17 @@ public final class Server {
         this.lives = new LivesFile(storage, life, transport.shards().getFirst().mailbox());
         this.wires = host.wires();
         this.node = node(registry);
-        this.disks = agreement.diskRegistry(settings.strongCopies());
-        this.admission = new Admission(clusterId, node, node, agreement::present);
+        this.disks = metadataLog.diskRegistry(settings.strongCopies());
+        this.admission = new Admission(clusterId, node, node, metadataLog::present);
         this.farewells =
                 new Farewells(
                         node,
                         transport,
-                        agreement.agreement(),
-                        beginning.founds(),
+                        metadataLog.metadataLog(),
+                        beginning.bootstraps(),
                         gate,
                         host.farewell());
-        this.readiness = new Readiness(node, transport, gate, farewells, beginning.founds());
+        this.readiness = new Readiness(node, transport, gate, farewells, beginning.bootstraps());
         Events.show(transport, registry);
         this.collections = Events.showProcess(registry);
         security.show(registry);
@@ -150,7 +150,7 @@ public final class Server {
                 new KnownAddresses(identity, node, transport),
                 stores,
                 repair,
-                new NodeBackups(clusterId, node, storage, agreement, repair, collected, gate),
+                new NodeBackups(clusterId, node, storage, metadataLog, repair, collected, gate),
                 node.reports(),
                 sampler::samples,
                 gate,
@@ -170,14 +170,14 @@ public final class Server {
             throws StartException {
         Identity served = ChosenPort.in(identity);
         NodeSecurity security = new NodeSecurity(served, settings.security());
-        ClaimedFolder folder = LmdbStorage.claim(served);
+        ClaimedFolder directory = LmdbStorage.claim(served);
         Beginning beginning;
         Storage storage;
         try {
-            beginning = Beginning.of(served, settings, folder, security.guard());
-            storage = LmdbStorage.open(folder, beginning, served, settings, host);
+            beginning = Beginning.of(served, settings, directory, security.guard());
+            storage = LmdbStorage.open(directory, beginning, served, settings, host);
         } catch (StartException | RuntimeException e) {
-            LmdbStorage.giveBack(folder);
+            LmdbStorage.giveBack(directory);
             throw e;
         }
         Vertx vertx = Loops.vertx(Math.max(1, Math.min(storage.shards(), host.cores())));
@@ -198,7 +198,7 @@ public final class Server {
     }
 
     private void bind() throws StartException {
-        // Before any peer is heard, since one may tell that this folder is an old copy.
+        // Before any peer is heard, since one may tell that this directory is an old copy.
         node.findDisk(disks);
         List<ShardLoop> loops = transport.shards();
         int httpServers = Math.min(loops.size(), Loops.count(vertx));
@@ -215,7 +215,7 @@ public final class Server {
             lookForMembers();
         }
         node.start();
-        agreement.start();
+        metadataLog.start();
         farewells.start();
         security.start(vertx, http, node.agreed());
         transport.answerStrangersBy(this::answer);
@@ -234,13 +234,13 @@ public final class Server {
         }
     }
 
-    /** Whoever is refused may be on a machine that nobody looks at, so it is said here, too. */
-    private void answer(byte[] question, String remote, Consumer<byte[]> answer) {
+    /** Whoever is rejected may be on a machine that nobody looks at, so it is said here, too. */
+    private void answer(byte[] request, String remote, Consumer<byte[]> answer) {
         admission.asked(
-                question,
+                request,
                 said -> {
-                    if (said instanceof JoinAnswer.Refused refused) {
-                        LOG.info("rejected the join of {}: {}", remote, refused.detail());
+                    if (said instanceof JoinAnswer.Refused rejected) {
+                        LOG.info("rejected the join of {}: {}", remote, rejected.detail());
                     }
                     answer.accept(JoinCodec.encode(said));
                 });
@@ -254,8 +254,8 @@ public final class Server {
                 identity.peer(),
                 own.peer(),
                 own.http() == null ? identity.http() : own.http(),
-                found.founders(),
-                found.founders(),
+                found.initialMembers(),
+                found.initialMembers(),
                 life,
                 PeerSettings.Limits.forValuesOf(settings.limits().valueBytes()),
                 security.guard(),
@@ -277,10 +277,10 @@ public final class Server {
 
         return new Node(
                 identity.id(),
-                agreement.state(),
+                metadataLog.state(),
                 settings.forNode(parts.size()),
                 parts,
-                agreement.agreement(),
+                metadataLog.metadataLog(),
                 lives.memory());
     }
 
@@ -319,7 +319,7 @@ public final class Server {
     }
 
     /**
-     * Refuses new requests, lets those that run end, makes all durable and goes.
+     * Rejects new requests, lets those that run end, makes all durable and goes.
      *
      * @return whether the storage was closed cleanly
      */
@@ -328,10 +328,10 @@ public final class Server {
         http.drain();
         Steps.quietly(http.shutdown(Duration.ofMillis(500)));
         Steps.quietly(transport.close());
-        agreement.abandon();
+        metadataLog.abandon();
         lives.abandon();
         collected.abandon();
-        boolean clean = stores.close(Steps.PATIENCE);
+        boolean clean = stores.close(Steps.TIMEOUT);
         endThreads();
         return clean;
     }
@@ -341,7 +341,7 @@ public final class Server {
         gate.drain();
         http.abort();
         Future<Void> aborted = transport.abort();
-        agreement.abandon();
+        metadataLog.abandon();
         lives.abandon();
         collected.abandon();
         stores.abandon();

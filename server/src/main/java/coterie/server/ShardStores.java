@@ -93,15 +93,16 @@ final class ShardStores implements NodeStatus {
     }
 
     /**
-     * Closes every engine and lets the folder go. Returns whether all was durable within the time.
+     * Closes every engine and lets the directory go. Returns whether all was durable within the
+     * time.
      */
-    boolean close(Duration patience) throws InterruptedException {
+    boolean close(Duration timeout) throws InterruptedException {
         CountDownLatch closed = new CountDownLatch(engines.size());
         for (int i = 0; i < engines.size(); i++) {
             StorageEngine engine = engines.get(i);
             loops.get(i).mailbox().post(() -> engine.close(closed::countDown));
         }
-        boolean all = closed.await(patience.toMillis(), TimeUnit.MILLISECONDS);
+        boolean all = closed.await(timeout.toMillis(), TimeUnit.MILLISECONDS);
         if (all) {
             storage.release();
         }

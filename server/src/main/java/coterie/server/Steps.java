@@ -9,7 +9,7 @@ import java.util.concurrent.TimeoutException;
 /** Waits, with a timeout, for the asynchronous steps of a node's start-up and shutdown. */
 final class Steps {
 
-    static final Duration PATIENCE = Duration.ofSeconds(20);
+    static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private Steps() {}
 
@@ -22,13 +22,13 @@ final class Steps {
         try {
             return step.toCompletionStage()
                     .toCompletableFuture()
-                    .get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+                    .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         } catch (ExecutionException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();
             throw new StartException(failure + ": " + cause.getMessage(), cause);
         } catch (TimeoutException e) {
             throw new StartException(
-                    failure + ": timed out after " + PATIENCE.toSeconds() + " s", e);
+                    failure + ": timed out after " + TIMEOUT.toSeconds() + " s", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new StartException(failure + ": interrupted", e);
@@ -40,7 +40,7 @@ final class Steps {
         try {
             step.toCompletionStage()
                     .toCompletableFuture()
-                    .get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+                    .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException e) {
             System.getLogger(Steps.class.getName())
                     .log(System.Logger.Level.DEBUG, "while stopping", e);

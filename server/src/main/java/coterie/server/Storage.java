@@ -14,7 +14,7 @@ interface Storage {
     int shards();
 
     /** The file for this node's part in the cluster's agreement. */
-    DurableFile agreement();
+    DurableFile metadataLog();
 
     /** The file for what this node remembers of its own lives and of other members'. */
     DurableFile lives();
@@ -46,7 +46,7 @@ interface Storage {
     /** Opens a shard. Its engine calls back on the mailbox. */
     StorageEngine open(int shard, Mailbox mailbox);
 
-    /** Lets the folder go, once each engine has been closed. */
+    /** Lets the directory go, once each engine has been closed. */
     void release();
 
     /**

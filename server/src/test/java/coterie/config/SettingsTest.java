@@ -21,10 +21,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class SettingsTest {
 
-    @TempDir private Path folder;
+    @TempDir private Path dir;
 
     private SettingSources file(String yaml) throws IOException {
-        return new SettingSources().file(Files.writeString(folder.resolve("node.yaml"), yaml));
+        return new SettingSources().file(Files.writeString(dir.resolve("node.yaml"), yaml));
     }
 
     private static SettingSources flag(Setting setting, String text) {
@@ -146,7 +146,7 @@ class SettingsTest {
     @Test
     void aFileInAnotherEncodingSaysSo() throws IOException {
         Path latin =
-                Files.write(folder.resolve("latin.yaml"), new byte[] {'z', ':', ' ', (byte) 0xFC});
+                Files.write(dir.resolve("latin.yaml"), new byte[] {'z', ':', ' ', (byte) 0xFC});
         assertThatThrownBy(() -> new SettingSources().file(latin))
                 .isInstanceOf(InvalidSettingException.class)
                 .hasMessageContaining("not in UTF-8");
@@ -217,7 +217,7 @@ class SettingsTest {
     }
 
     @Test
-    void aNodeKnowsItsFounders() throws IOException {
+    void aNodeKnowsItsInitialMembers() throws IOException {
         Identity identity = Identity.from(serve("n1=127.0.0.1:7101,n2=[::1]:7102"));
         assertThat(identity.cluster()).containsOnlyKeys(new NodeId("n1"), new NodeId("n2"));
         assertThat(identity.peer()).hasToString("127.0.0.1:7101");
@@ -248,7 +248,7 @@ class SettingsTest {
     }
 
     @Test
-    void aBadWishToJoinIsRefused() {
+    void aBadWishToJoinIsRejected() {
         assertNoIdentity(joins("127.0.0.1"), "--join", "HOST:PORT");
         assertNoIdentity(joins("h:1").flag(Setting.PEER, "h:0"), "--peer", "port 0");
         assertNoIdentity(joins("h:1").flag(Setting.STANDBY, "maybe"), "--standby", "true");
@@ -262,7 +262,7 @@ class SettingsTest {
     }
 
     @Test
-    void aBadListOfFoundersIsRefused() {
+    void aBadListOfInitialMembersIsRejected() {
         assertNoIdentity(serve("n1=127.0.0.1:0"), "--cluster", "port 0 for n1");
         assertNoIdentity(serve("n1=h:1,n1=h:2"), "names n1 twice");
         assertNoIdentity(serve("n2=h:1"), "does not name this node, n1");
@@ -277,7 +277,7 @@ class SettingsTest {
 
     @Test
     void theSecuritySettingsReachTheApi(@TempDir Path directory) throws IOException {
-        String token = "r".repeat(Secrets.LEAST_LENGTH);
+        String token = "r".repeat(Secrets.MIN_LENGTH);
         Path file = Files.writeString(directory.resolve("token"), token);
         SettingSources sources =
                 flag(Setting.ROOT_TOKEN_FILE, file.toString()).flag(Setting.LOCAL_HOSTS, "true");

@@ -18,9 +18,9 @@ import org.junit.jupiter.api.Test;
 @Tag("fuzzing")
 class AgreementFileFuzzTest {
     @Test
-    void itIsReadOrRefused() {
+    void itIsReadOrRejected() {
         NodeId node = new NodeId("n1");
-        Snapshot log = Snapshot.founding(Voters.founding(List.of(node)), Bytes.copyOf(new byte[3]));
+        Snapshot log = Snapshot.initial(Voters.initial(List.of(node)), Bytes.copyOf(new byte[3]));
         byte[] sound =
                 AgreementFile.encode(
                         new AgreementFile.Content(

@@ -30,12 +30,12 @@ class AgreementFileTest {
 
     private static final NodeId N1 = new NodeId("n1");
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
     private DurableFile file;
 
     @BeforeEach
     void open() {
-        file = new DurableFile(folder, "agreement");
+        file = new DurableFile(directory, "agreement");
     }
 
     private static AgreementFile.Content beginning(int port, long incarnation) {
@@ -61,7 +61,7 @@ class AgreementFileTest {
     }
 
     @Test
-    void whatIsSavedIsFoundAgainWithTheFounders() throws Exception {
+    void whatIsSavedIsFoundAgainWithTheInitialMembers() throws Exception {
         AgreementFile.Content first = found(beginning(1, 5));
         CountDownLatch durable = new CountDownLatch(1);
         AgreementFile store = new AgreementFile(file, first, Runnable::run);
@@ -69,7 +69,7 @@ class AgreementFileTest {
         store.save(DurableStateCodec.encode(later), durable::countDown);
         durable.await();
         assertThat(found(beginning(2, 6)))
-                .isEqualTo(new AgreementFile.Content(first.founders(), later));
+                .isEqualTo(new AgreementFile.Content(first.initialMembers(), later));
     }
 
     @Test
@@ -78,10 +78,10 @@ class AgreementFileTest {
         LogState later = first.state().with(new Persist.Enrolled());
         List<Long> sizes = new CopyOnWriteArrayList<>();
         CountDownLatch durable = new CountDownLatch(1);
-        Files.delete(folder.resolve("agreement"));
+        Files.delete(directory.resolve("agreement"));
         SavedState.Write failsOnce =
                 () -> {
-                    sizes.add(folder.resolve("agreement").toFile().length());
+                    sizes.add(directory.resolve("agreement").toFile().length());
                     if (sizes.size() == 1) {
                         throw new IOException("the disk is full");
                     }
@@ -111,7 +111,7 @@ class AgreementFileTest {
     @Test
     void aDamagedFileBeginsAnewUnderANewIncarnation() throws Exception {
         found(beginning(1, 5));
-        Path path = folder.resolve("agreement");
+        Path path = directory.resolve("agreement");
         byte[] bytes = Files.readAllBytes(path);
         bytes[bytes.length - 1] ^= 1;
         Files.write(path, bytes);
@@ -120,7 +120,7 @@ class AgreementFileTest {
     }
 
     @Test
-    void aFileOfANewerVersionIsRefusedAndKept() throws IOException {
+    void aFileOfANewerVersionIsRejectedAndKept() throws IOException {
         file.write(new byte[] {2, 0});
         assertThatExceptionOfType(StartException.class)
                 .isThrownBy(() -> found(beginning(1, 5)))

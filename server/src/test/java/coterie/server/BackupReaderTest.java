@@ -53,16 +53,16 @@ class BackupReaderTest {
     private static final PartitionId PARTITION = PartitionId.of(0);
     private static final NodeId N2 = new NodeId("n2");
     private static final AgreedState AGREED =
-            AgreedState.founding(
-                    Ring.founding(List.of(Member.of(new NodeId("n1")), Member.of(N2)), 8));
+            AgreedState.initial(
+                    Ring.initial(List.of(Member.of(new NodeId("n1")), Member.of(N2)), 8));
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     @SuppressWarnings("ArrayRecordComponent") // compared by nobody
     private record Row(Table table, byte[] key, byte[] value) {}
 
     private BackupFile backup(String node, Row... rows) throws IOException {
-        Path file = folder.resolve(node + ".zip");
+        Path file = directory.resolve(node + ".zip");
         Arrays.sort(
                 rows,
                 Comparator.comparing(Row::table).thenComparing(Row::key, Arrays::compareUnsigned));
@@ -141,7 +141,7 @@ class BackupReaderTest {
     private static Row partition(long since) {
         Output value = new Output();
         value.u64(1);
-        RegisterCodec.encode(value, PartitionState.founding(since, PartitionState.Part.MEMBER));
+        RegisterCodec.encode(value, PartitionState.initial(since, PartitionState.Part.MEMBER));
         return new Row(Table.CELLS, new byte[2], CellCodec.encode(value.toBytes()));
     }
 

@@ -30,7 +30,7 @@ class MetricsPageTest {
     private static final Pattern SAMPLE = Pattern.compile("([a-z_0-9]+)(?:\\{(.*)})? \\S+");
     private static final Pattern LABEL = Pattern.compile("(\\w+)=\"([^\"]*)\"");
 
-    @TempDir private static Path folder;
+    @TempDir private static Path directory;
 
     private static final Map<String, Metric> METRICS = new TreeMap<>();
 
@@ -50,7 +50,7 @@ class MetricsPageTest {
                         broken -> {
                             throw new IllegalStateException(broken);
                         });
-        LocalCluster cluster = new LocalCluster(2, 0, folder, Settings.defaults(), host);
+        LocalCluster cluster = new LocalCluster(2, 0, directory, Settings.defaults(), host);
         cluster.start();
         try (HttpClient client = HttpClient.newHttpClient()) {
             URI metrics = URI.create(cluster.urls().getFirst() + "/metrics");

@@ -76,7 +76,7 @@ public final class Troupe {
     public Troupe(int nodes, int partitions) {
         List<Member> members =
                 IntStream.rangeClosed(1, nodes).mapToObj(i -> Member.of(id("n" + i))).toList();
-        agreed = AgreedState.founding(Ring.founding(members, partitions));
+        agreed = AgreedState.initial(Ring.initial(members, partitions));
         members.forEach(member -> start(member.id().value()));
     }
 
@@ -378,7 +378,7 @@ public final class Troupe {
         return ring.preferenceList(ring.partitioner().of(key), n).primaries();
     }
 
-    /** The ring to which the change under way leads, or the settled one. */
+    /** The ring to which the change in progress leads, or the settled one. */
     public Ring next() {
         var change = membership().undertaking();
         return change == null ? membership().ring() : change.next();

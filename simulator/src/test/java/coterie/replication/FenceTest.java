@@ -75,7 +75,7 @@ class FenceTest {
     }
 
     @Test
-    void refusesWhoIsTwoStepsBehindAndTellsItsOwnEpoch() {
+    void rejectsWhoIsTwoStepsBehindAndTellsItsOwnEpoch() {
         hear(1, OWN - 2);
 
         assertThat(stage.said(Stage.ONE, Reply.class))
@@ -94,7 +94,7 @@ class FenceTest {
         assertStored(1, OWN + 2);
     }
 
-    /** The sender goes elsewhere with what was refused; with what was done it must not. */
+    /** The sender goes elsewhere with what was rejected; with what was done it must not. */
     @Test
     void answersADuplicateOfAForwardedWriteAsItDidTheFirstWhateverRingHoldsSince() {
         shard.take(Stage.TWO, write(1, OWN));
@@ -131,7 +131,7 @@ class FenceTest {
     @Test
     void forgetsWhatHasWaitedForLongerThanAnybodyWaits() {
         hear(1, OWN + 2);
-        stage.pass(Fence.PATIENCE_NANOS / 1_000_000 + 1);
+        stage.pass(Fence.TIMEOUT_NANOS / 1_000_000 + 1);
 
         shard.adopt(at(OWN + 2));
         stage.pass(100);

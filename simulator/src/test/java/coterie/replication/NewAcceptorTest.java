@@ -30,7 +30,9 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** A voter that hears that its folder was put back, and whose disk is slow to take what follows. */
+/**
+ * A voter that hears that its directory was put back, and whose disk is slow to take what follows.
+ */
 class NewAcceptorTest {
 
     private static final NodeId SELF = new NodeId("n1");
@@ -40,7 +42,7 @@ class NewAcceptorTest {
     private final SplittableRandom random = new SplittableRandom(1);
     private final List<Long> told = new ArrayList<>();
     private final List<Runnable> unsaved = new ArrayList<>();
-    private byte[] agreement = {};
+    private byte[] metadataLog = {};
 
     private void send(Message message) {
         if (message instanceof Remember remember && remember.life() != 0) {
@@ -61,16 +63,16 @@ class NewAcceptorTest {
     }
 
     private Node node() {
-        Ring ring = Ring.founding(List.of(Member.of(SELF), member("n2"), member("n3")), 8);
+        Ring ring = Ring.initial(List.of(Member.of(SELF), member("n2"), member("n3")), 8);
         FakeEnvironment world = new FakeEnvironment(time, random, (_, message) -> send(message));
         Agreement part =
                 new Agreement(
                         SELF,
                         DurableState.fresh(
-                                Founding.snapshot(AgreedState.founding(ring), 3), OLD_ACCEPTOR),
+                                Founding.snapshot(AgreedState.initial(ring), 3), OLD_ACCEPTOR),
                         (state, durable) ->
                                 unsaved.add(() -> {
-                                    agreement = state;
+                                    metadataLog = state;
                                     durable.run();
                                 }),
                         world,
@@ -85,7 +87,7 @@ class NewAcceptorTest {
                         .engine();
         return new Node(
                 SELF,
-                AgreedState.founding(ring),
+                AgreedState.initial(ring),
                 NodeSettings.DEFAULT,
                 List.of(new ShardParts(world, world, engine, _ -> {})),
                 part,
@@ -114,7 +116,7 @@ class NewAcceptorTest {
 
         saveAll();
 
-        DurableState saved = (DurableState) DurableStateCodec.decode(agreement);
+        DurableState saved = (DurableState) DurableStateCodec.decode(metadataLog);
         assertThat(saved.incarnation()).isNotEqualTo(OLD_ACCEPTOR);
         assertThat(told).contains(99L);
     }

@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A node's folder is put back from a copy, and the others know that it is old. */
+/** A node's directory is put back from a copy, and the others know that it is old. */
 class PutBackFolderTest {
 
     private static final Key KEY = Stage.key(0);
@@ -214,7 +214,7 @@ class PutBackFolderTest {
 
     /** It has to learn again what was chosen, and with another disk: a change of the ring waits. */
     @Test
-    void anOldFolderNeverCountsAsOneThatKnowsAllStrongKeys() {
+    void anOldDirectoryNeverCountsAsOneThatKnowsAllStrongKeys() {
         for (String node : List.of("n1", "n2", "n3")) {
             troupe.node(node)
                     .findDisk(disk -> troupe.agree(new Command.SetDisk(Troupe.id(node), disk)));

@@ -116,7 +116,7 @@ public final class Stage {
     /** The same, where a shard may spend so many bytes a second in the background. */
     public Stage(int nodes, int partitions, long budgetBytes) {
         ring =
-                Ring.founding(
+                Ring.initial(
                         IntStream.rangeClosed(1, nodes)
                                 .mapToObj(number -> Member.of(new NodeId("n" + number)))
                                 .toList(),
@@ -156,7 +156,7 @@ public final class Stage {
                         environment,
                         place == 0 ? overheard(engine) : engine,
                         events::add);
-        Node node = new Node(self, AgreedState.founding(ring), settings, List.of(parts));
+        Node node = new Node(self, AgreedState.initial(ring), settings, List.of(parts));
         ShardContext context =
                 new ShardContext(
                         node,

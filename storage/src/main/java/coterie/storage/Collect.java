@@ -17,8 +17,8 @@ import coterie.storage.version.Siblings;
 public record Collect(Expected expected, CausalContext idle) implements Update {
 
     /**
-     * The most idle entries that contexts keep for good. Each crash of a replica may leave one, and
-     * a few cost less than the work to forget them.
+     * The most idle entries that contexts keep permanently. Each crash of a replica may leave one,
+     * and a few cost less than the work to forget them.
      */
     public static final int KEPT_IDLE = 16;
 
@@ -68,7 +68,7 @@ public record Collect(Expected expected, CausalContext idle) implements Update {
     /**
      * Whether something of the record is to be forgotten one day.
      *
-     * @param keptIdle the most idle entries that its context keeps for good
+     * @param keptIdle the most idle entries that its context keeps permanently
      */
     public static boolean awaits(StoredRecord record, int keptIdle) {
         Siblings siblings = record.siblings();

@@ -70,9 +70,9 @@ public record CoordinatedWrite(
         if (covered.greatestCounterOf(dots.incarnation()) > dots.last()) {
             return new Change.UnknownDots(dots.last());
         }
-        Change.@Nullable Refuse refusal = overLimit(before, covered);
-        if (refusal != null) {
-            return refusal;
+        Change.@Nullable Refuse rejection = overLimit(before, covered);
+        if (rejection != null) {
+            return rejection;
         }
         Dot dot = freshDot(held, dots);
         Siblings after = before.write(covered, new Sibling(dot, timeAfter(before), value));

@@ -17,7 +17,7 @@ public interface DotSource {
 
     /**
      * Goes on under a new incarnation, before the next dot: somebody has shown a dot of this one
-     * that this shard does not remember having issued, so its folder was copied back.
+     * that this shard does not remember having issued, so its directory was copied back.
      */
     void renew();
 }

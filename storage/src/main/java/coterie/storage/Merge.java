@@ -25,7 +25,7 @@ public record Merge(SharedRecord record, boolean complete) implements Update {
             return new Change.Keep(new StoredRecord(Siblings.NONE, copies, null, true));
         }
         Siblings merged = held.siblings().merge(siblings);
-        // A damaged record is made anew first. "Complete" was said of what stood here before the
+        // A damaged record is made again first. "Complete" was said of what stood here before the
         // damage.
         boolean verified = held.verified() || (complete && held instanceof Held.Found);
         @Nullable Actor actor = null;

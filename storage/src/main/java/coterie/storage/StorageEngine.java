@@ -40,7 +40,7 @@ public interface StorageEngine {
     /**
      * Lets the shard go on under the incarnation with which it was shut down: nobody remembers a
      * later life of it. Otherwise it takes a new one before it coordinates its first write, since
-     * the folder may have been put back from a copy, and would issue old dots again. After that
+     * the directory may have been put back from a copy, and would issue old dots again. After that
      * write, or where there is no such incarnation, it changes nothing.
      */
     void keepIncarnation();
@@ -131,7 +131,7 @@ public interface StorageEngine {
     void tree(TreeQuery query, Consumer<@Nullable TreeView> listener);
 
     /**
-     * Makes one bounded step of computing leaves anew from what is stored, between two commits.
+     * Makes one bounded step of computing leaves again from what is stored, between two commits.
      * Updates that come between two steps are counted as ever.
      *
      * @throws IllegalArgumentException if there is no such partition or leaf
@@ -142,7 +142,7 @@ public interface StorageEngine {
     StorageStatistics statistics();
 
     /**
-     * Takes no more updates, completes those queued, marks the folder as cleanly shut down and
+     * Takes no more updates, completes those queued, marks the directory as cleanly shut down and
      * closes. The listener is called once all of that is durable.
      */
     void close(Runnable closed);

@@ -308,7 +308,7 @@ public abstract class CellContract {
     }
 
     @Test
-    void aFullDiskRefusesAllButWhatMayUseTheReserve() {
+    void aFullDiskRejectsAllButWhatMayUseTheReserve() {
         reopen(new Bounds(64, 1 << 20, Bounds.WIDE.hintBytes()));
         int written = 0;
         Heard<Boolean> last = probe.send(PARTITION, large(written, false), true);
@@ -369,7 +369,7 @@ public abstract class CellContract {
                         .filter(key -> !PARTITIONER.of(key).equals(PARTITION))
                         .findFirst()
                         .orElseThrow();
-        boolean refused =
+        boolean rejected =
                 probe.change(
                         PARTITION,
                         cells -> {
@@ -383,7 +383,7 @@ public abstract class CellContract {
                             }
                             return true;
                         });
-        assertThat(refused).isTrue();
+        assertThat(rejected).isTrue();
         assertThat(probe.read(elsewhere)).containsExactly(MISSING, MISSING);
     }
 }

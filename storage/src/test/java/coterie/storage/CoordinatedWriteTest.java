@@ -133,7 +133,7 @@ class CoordinatedWriteTest {
     }
 
     @Test
-    void atTheLimitOfSiblingsOneMoreIsRefusedButOneThatResolvesIsNot() {
+    void atTheLimitOfSiblingsOneMoreIsRejectedButOneThatResolvesIsNot() {
         SiblingLimits three = new SiblingLimits(3, 1_000);
         CausalContext last = CausalContext.EMPTY;
         for (int i = 0; i < 3; i++) {
@@ -192,7 +192,7 @@ class CoordinatedWriteTest {
     }
 
     @Test
-    void aContextWithADotThatWasNotYetIssuedIsRefused() {
+    void aContextWithADotThatWasNotYetIssuedIsRejected() {
         Dot issued = new Dot(new Actor(1, 3), 16);
         assertThat(apply(CausalContext.EMPTY.withVector(issued), bytes(1), LIMITS))
                 .isInstanceOf(Change.Store.class);

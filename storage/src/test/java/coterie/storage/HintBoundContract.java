@@ -87,7 +87,7 @@ public abstract class HintBoundContract {
     }
 
     @Test
-    void beyondItsTargetsBoundACountedHintIsRefusedAndWhatWasKeptStays() {
+    void beyondItsTargetsBoundACountedHintIsRejectedAndWhatWasKeptStays() {
         reopenWithHintBytes(2_000);
         probe.change(HINT, large(7, true));
         Hint kept = onlyHint();
@@ -140,7 +140,7 @@ public abstract class HintBoundContract {
     }
 
     @Test
-    void aHintThatShrinksIsNeverRefused() {
+    void aHintThatShrinksIsNeverRejected() {
         reopenWithHintBytes(1_500);
         Change stored = probe.change(HINT, large(7, true));
         CausalContext seen = ((Change.Store) stored).record().siblings().context();
@@ -174,7 +174,7 @@ public abstract class HintBoundContract {
     }
 
     @Test
-    void aFullDiskRefusesHintsButRemovesThem() {
+    void aFullDiskRejectsHintsButRemovesThem() {
         harness.close();
         reopen(new Bounds(64, 1 << 20, 64L << 20));
         int kept = 0;

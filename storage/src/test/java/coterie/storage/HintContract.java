@@ -278,10 +278,10 @@ public abstract class HintContract {
         probe.change(HINT, keep(8, false));
         assertThat(harness.engine().owed()).containsOnlyKeys(missed(N2));
 
-        Hint anew = onlyHint();
-        assertThat(anew.record().siblings()).isEqualTo(foreign(8, "v8"));
+        Hint fromScratch = onlyHint();
+        assertThat(fromScratch.record().siblings()).isEqualTo(foreign(8, "v8"));
         harness.runUntil(() -> harness.engine().hintCounts().getFirst().hints() == 1);
-        probe.change(HINT, new Delivered(Expected.of(KEY, anew.record())));
+        probe.change(HINT, new Delivered(Expected.of(KEY, fromScratch.record())));
         assertThat(harness.engine().hintCounts()).isEmpty();
     }
 

@@ -35,8 +35,8 @@ class LastWriteTest {
     }
 
     private Change.Store write(
-            Siblings held, @Nullable CausalContext seen, Value value, long leastMillis) {
-        CoordinatedWrite write = new CoordinatedWrite(seen, value, leastMillis, 3, ONE, true);
+            Siblings held, @Nullable CausalContext seen, Value value, long minMillis) {
+        CoordinatedWrite write = new CoordinatedWrite(seen, value, minMillis, 3, ONE, true);
         StoredRecord record = new StoredRecord(held, 3, null, true);
         Held slot = held.values().isEmpty() ? Held.Missing.MISSING : new Held.Found(record);
         return (Change.Store) write.apply(slot, dots);
@@ -72,8 +72,8 @@ class LastWriteTest {
         assertThat(time(other(7, Long.MAX_VALUE, VALUE), 0)).isEqualTo(Long.MAX_VALUE);
     }
 
-    private long time(Siblings held, long leastMillis) {
-        Siblings after = write(held, null, VALUE, leastMillis).record().siblings();
+    private long time(Siblings held, long minMillis) {
+        Siblings after = write(held, null, VALUE, minMillis).record().siblings();
         return after.values().getFirst().writtenAtMillis();
     }
 

@@ -112,7 +112,8 @@ final class ReplicaModel implements DotSource {
                     case Change.Keep keep -> keep.record();
                     case Change.Remove _, Change.Differs _, Change.Dropped _ ->
                             throw new AssertionError("no merge does so");
-                    case Change.Refuse refusal -> throw new AssertionError("refused: " + refusal);
+                    case Change.Refuse rejection ->
+                            throw new AssertionError("refused: " + rejection);
                 };
         become(new Held.Found(record), union(state.history(), other.history()), present);
     }

@@ -249,14 +249,18 @@ public abstract class SideTableContract {
         });
         heard.forEach(probe::outcome);
 
-        StoredRecord anew = probe.found(KEY);
-        assertThat(anew.actor()).isNotEqualTo(deleted.actor());
-        assertThat(anew.siblings().context().covers(deleted.siblings().values().getFirst().dot()))
+        StoredRecord fromScratch = probe.found(KEY);
+        assertThat(fromScratch.actor()).isNotEqualTo(deleted.actor());
+        assertThat(
+                        fromScratch
+                                .siblings()
+                                .context()
+                                .covers(deleted.siblings().values().getFirst().dot()))
                 .isFalse();
         assertThat(probe.listAll(PARTITIONER.of(KEY), KEY.bucket(), new byte[0], null, 10))
                 .containsExactly(KEY.bytes());
         harness.restart();
-        assertThat(probe.found(KEY)).isEqualTo(anew);
+        assertThat(probe.found(KEY)).isEqualTo(fromScratch);
         assertThat(probe.listAll(PARTITIONER.of(KEY), KEY.bucket(), new byte[0], null, 10))
                 .containsExactly(KEY.bytes());
     }
@@ -342,10 +346,11 @@ public abstract class SideTableContract {
                 .isEqualTo(Change.Differs.DIFFERS);
         assertThat(probe.read(KEY)).isEqualTo(Held.Damaged.DAMAGED);
 
-        StoredRecord anew = probe.store(KEY, new Merge(new SharedRecord(Siblings.NONE, 1), false));
-        assertThat(probe.change(KEY, new Drop(Expected.of(KEY, anew))))
+        StoredRecord fromScratch =
+                probe.store(KEY, new Merge(new SharedRecord(Siblings.NONE, 1), false));
+        assertThat(probe.change(KEY, new Drop(Expected.of(KEY, fromScratch))))
                 .isEqualTo(Change.Differs.DIFFERS);
-        assertThat(probe.found(KEY)).isEqualTo(anew);
+        assertThat(probe.found(KEY)).isEqualTo(fromScratch);
     }
 
     @Test

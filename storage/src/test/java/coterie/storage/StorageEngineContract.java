@@ -121,7 +121,7 @@ public abstract class StorageEngineContract {
     }
 
     @Test
-    void aRefusedWriteChangesNothing() {
+    void aRejectedWriteChangesNothing() {
         SiblingLimits one = new SiblingLimits(1, 10);
         StoredRecord stored = probe.store(KEY, write(null, "v"));
 
@@ -158,7 +158,7 @@ public abstract class StorageEngineContract {
     }
 
     @Test
-    void aContextThatClaimsADotNotYetIssuedIsRefused() {
+    void aContextThatClaimsADotNotYetIssuedIsRejected() {
         Dot dot = dotOf(probe.store(KEY, write(null, "v")));
         CausalContext ahead =
                 CausalContext.EMPTY.withVector(new Dot(dot.actor(), dot.counter() + 1_000));
@@ -222,7 +222,7 @@ public abstract class StorageEngineContract {
         assertThat(next.counter()).isGreaterThan(last.counter());
     }
 
-    /** The folder may be a copy of which a later state has issued dots. */
+    /** The directory may be a copy of which a later state has issued dots. */
     @Test
     void withoutALeaveTheIncarnationIsNewBeforeTheFirstWrite() {
         StoredRecord stored = probe.store(KEY, write(null, "v"));
@@ -323,7 +323,7 @@ public abstract class StorageEngineContract {
     }
 
     @Test
-    void aFullDiskRefusesWritesButReadsAndDeletesGoOnUntilThereIsRoom() {
+    void aFullDiskRejectsWritesButReadsAndDeletesGoOnUntilThereIsRoom() {
         harness.close();
         reopen(new Bounds(64, 1 << 20, Bounds.WIDE.hintBytes()));
         int written = 0;

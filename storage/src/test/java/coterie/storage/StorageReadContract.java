@@ -271,9 +271,9 @@ public abstract class StorageReadContract {
         StoredRecord before = probe.store(KEY, write(null, "v"));
         harness.damage(KEY);
 
-        StoredRecord anew = probe.store(KEY, write(null, "w"));
-        assertThat(anew.verified()).isFalse();
-        Dot dot = anew.siblings().values().getFirst().dot();
+        StoredRecord fromScratch = probe.store(KEY, write(null, "w"));
+        assertThat(fromScratch.verified()).isFalse();
+        Dot dot = fromScratch.siblings().values().getFirst().dot();
         assertThat(dot.isBirth()).isTrue();
         assertThat(dot.actor()).isNotEqualTo(before.actor());
 

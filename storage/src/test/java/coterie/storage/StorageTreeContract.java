@@ -317,7 +317,7 @@ public abstract class StorageTreeContract {
     }
 
     @Test
-    void whatNoTreeHasIsRefused() {
+    void whatNoTreeHasIsRejected() {
         StorageEngine engine = harness.engine();
         PartitionId none = PartitionId.of(2);
         assertThatThrownBy(() -> engine.tree(TreeQuery.root(none, 1), view -> {}))

@@ -20,7 +20,7 @@ final class TreeProbe {
 
     static final TreeShape SHAPE = new TreeShape(PARTITIONER);
 
-    private static final int MOST_COPIES = 4;
+    private static final int MAX_COPIES = 4;
 
     private final EngineHarness harness;
     private final EngineProbe probe;
@@ -101,7 +101,7 @@ final class TreeProbe {
     /** The root, all that is below it down to two levels, and every leaf that has a record. */
     private static List<TreeQuery> queries(PartitionId partition, List<Integer> leaves) {
         List<TreeQuery> queries = new ArrayList<>();
-        for (int copies = 1; copies <= MOST_COPIES; copies++) {
+        for (int copies = 1; copies <= MAX_COPIES; copies++) {
             queries.add(TreeQuery.root(partition, copies));
             for (int index = 0; index < TreeShape.FAN_OUT; index++) {
                 queries.add(new TreeQuery(partition, copies, 1, index));

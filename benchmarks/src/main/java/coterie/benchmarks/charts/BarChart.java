@@ -14,13 +14,13 @@ import java.util.Locale;
  * @param y the quantity and its unit
  * @param x the variable that distinguishes the groups
  * @param groups the group labels, of at most two lines each
- * @param bars at most {@value #MOST_BARS}, each with one reading for each group
+ * @param bars at most {@value #MAX_BARS}, each with one reading for each group
  */
 public record BarChart(String title, String y, String x, List<String> groups, List<Bars> bars)
         implements Chart {
 
     /** As many colours as a reader can tell apart. */
-    public static final int MOST_BARS = Drawing.COLOURS;
+    public static final int MAX_BARS = Drawing.COLOURS;
 
     /** How much of a group's room its bars take. */
     private static final double BARS_SHARE = .76;
@@ -31,9 +31,9 @@ public record BarChart(String title, String y, String x, List<String> groups, Li
     public BarChart {
         groups = List.copyOf(groups);
         bars = List.copyOf(bars);
-        if (bars.size() > MOST_BARS) {
+        if (bars.size() > MAX_BARS) {
             throw new IllegalArgumentException(
-                    bars.size() + " bars: a group has at most " + MOST_BARS);
+                    bars.size() + " bars: a group has at most " + MAX_BARS);
         }
         for (Bars one : bars) {
             if (one.readings().size() != groups.size()) {

@@ -15,7 +15,7 @@ public sealed interface Chart permits LineChart, BarChart, SequenceChart {
     String svg();
 
     /**
-     * Writes the picture, over what the file held, and makes the folder where there is none.
+     * Writes the picture, over what the file held, and makes the directory where there is none.
      *
      * @param file whose name ends in {@code .svg}
      */

@@ -13,25 +13,25 @@ import java.util.stream.Stream;
  * @param title the chart's title
  * @param x the horizontal axis
  * @param y the vertical axis
- * @param series at most {@value #MOST_SOLID} solid ones; the first must be solid
+ * @param series at most {@value #MAX_SOLID} solid ones; the first must be solid
  * @param marks markers on the x axis, within or beyond the range of the points
  */
 public record LineChart(String title, Axis x, Axis y, List<Series> series, List<Mark> marks)
         implements Chart {
 
     /** As many colours as a reader can tell apart. */
-    public static final int MOST_SOLID = Drawing.COLOURS;
+    public static final int MAX_SOLID = Drawing.COLOURS;
 
     /** A line of more points than these shows none of them as a mark. */
-    private static final int MOST_MARKED_POINTS = 40;
+    private static final int MAX_MARKED_POINTS = 40;
 
     /** Lists that the caller may change afterwards. */
     public LineChart {
         series = List.copyOf(series);
         marks = List.copyOf(marks);
         long solid = series.stream().filter(one -> !one.isDashed()).count();
-        if (solid > MOST_SOLID) {
-            throw new IllegalArgumentException(solid + " lines: a chart has at most " + MOST_SOLID);
+        if (solid > MAX_SOLID) {
+            throw new IllegalArgumentException(solid + " lines: a chart has at most " + MAX_SOLID);
         }
         if (!series.isEmpty() && series.getFirst().isDashed()) {
             throw new IllegalArgumentException(
@@ -100,7 +100,7 @@ public record LineChart(String title, Axis x, Axis y, List<Series> series, List<
 
     private static void draw(Series series, int colour, Frame frame, Scale across, Scale up) {
         String look = (series.isDashed() ? "line dashed c" : "line c") + colour;
-        boolean isMarked = !series.isDashed() && series.points().size() <= MOST_MARKED_POINTS;
+        boolean isMarked = !series.isDashed() && series.points().size() <= MAX_MARKED_POINTS;
         List<double[]> unbroken = new ArrayList<>();
         List<double[]> marked = new ArrayList<>();
         for (Point point : series.points()) {

@@ -20,13 +20,13 @@ import java.util.Locale;
 final class Scale {
 
     /** Into how many steps a linear axis is divided, at most. */
-    private static final int MOST_STEPS = 6;
+    private static final int MAX_STEPS = 6;
 
     /** More ticks than these, and a logarithmic axis shows powers of ten alone. */
-    private static final int MOST_LOGARITHMIC_TICKS = 7;
+    private static final int MAX_LOGARITHMIC_TICKS = 7;
 
     /** Of two ticks on an axis of square roots, as a share of it. */
-    private static final double LEAST_DISTANCE = .09;
+    private static final double MIN_DISTANCE = .09;
 
     private static final int[] MANTISSAS = {1, 2, 5};
 
@@ -50,7 +50,7 @@ final class Scale {
         if (most == least) {
             most = 1;
         }
-        double step = atLeast((most - least) / MOST_STEPS);
+        double step = atLeast((most - least) / MAX_STEPS);
         // Rounding must neither add an empty step nor cut the last value off.
         long first = (long) Math.floor(least / step + 1e-9);
         long last = (long) Math.ceil(most / step - 1e-9);
@@ -65,9 +65,9 @@ final class Scale {
         double high = linear(Arrays.stream(values).filter(value -> value >= 0).toArray()).high;
         Deque<Double> ticks = new ArrayDeque<>(List.of(rounded(high)));
         for (double tick = atMost(high / 1.5);
-                Math.sqrt(tick / high) >= LEAST_DISTANCE;
+                Math.sqrt(tick / high) >= MIN_DISTANCE;
                 tick = atMost(tick / 1.5)) {
-            if (Math.sqrt(ticks.getFirst() / high) - Math.sqrt(tick / high) >= LEAST_DISTANCE) {
+            if (Math.sqrt(ticks.getFirst() / high) - Math.sqrt(tick / high) >= MIN_DISTANCE) {
                 ticks.addFirst(rounded(tick));
             }
         }
@@ -91,7 +91,7 @@ final class Scale {
         for (double tick = low; tick <= high * (1 + 1e-9); tick = atLeast(tick * 1.5)) {
             ticks.add(rounded(tick));
         }
-        if (ticks.size() > MOST_LOGARITHMIC_TICKS) {
+        if (ticks.size() > MAX_LOGARITHMIC_TICKS) {
             ticks.removeIf(tick -> Math.abs(Math.log10(tick) - Math.rint(Math.log10(tick))) > 1e-9);
         }
         return new Scale(Spacing.LOGARITHMIC, low, high, ticks);

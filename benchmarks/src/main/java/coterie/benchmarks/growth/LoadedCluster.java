@@ -30,7 +30,7 @@ final class LoadedCluster implements AutoCloseable {
     /** Progress is shown every five seconds. */
     private static final int POLLS_PER_MESSAGE = 50;
 
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
     private static final int MAX_CONNECTIONS = 4_500;
     private static final int FEW_CLIENTS = 64;
     private static final int KEYS_PER_CLIENT = 100;
@@ -71,7 +71,7 @@ final class LoadedCluster implements AutoCloseable {
         for (Point point : points) {
             load(point, progress);
         }
-        if (!cluster.stop(PATIENCE)) {
+        if (!cluster.stop(TIMEOUT)) {
             throw new IOException("the cluster did not stop as it should");
         }
         start(List.of(), List.of());

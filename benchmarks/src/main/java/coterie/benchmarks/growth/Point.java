@@ -45,7 +45,7 @@ record Point(Axis axis, int value, Nodes nodes, Contents contents) {
         static final int FEW_KEYS = 1_000;
 
         /**
-         * @throws IllegalArgumentException where nodes would refuse it, or it cannot be loaded
+         * @throws IllegalArgumentException where nodes would reject it, or it cannot be loaded
          */
         Contents {
             between("keys", 1, keys, LoadingOrder.MAX_KEYS);

@@ -78,9 +78,9 @@ final class Circumstances {
     }
 
     private static String fileSystem() {
-        Path folder = Path.of(System.getProperty("java.io.tmpdir"));
+        Path directory = Path.of(System.getProperty("java.io.tmpdir"));
         try {
-            return Files.getFileStore(folder).type();
+            return Files.getFileStore(directory).type();
         } catch (IOException e) {
             return "an unknown file system";
         }

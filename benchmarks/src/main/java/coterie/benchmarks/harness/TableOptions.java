@@ -73,22 +73,22 @@ public final class TableOptions {
         PrintWriter out = command.getOut();
         out.print(text);
         out.flush();
-        Path folder = output;
-        if (folder != null) {
-            Files.createDirectories(folder);
+        Path directory = output;
+        if (directory != null) {
+            Files.createDirectories(directory);
             try (PrintWriter file =
                     new PrintWriter(
                             Files.newBufferedWriter(
-                                    folder.resolve(name + ".csv"), StandardCharsets.UTF_8))) {
+                                    directory.resolve(name + ".csv"), StandardCharsets.UTF_8))) {
                 csv.accept(file);
             }
             for (Map.Entry<String, ? extends Chart> chart : charts.entrySet()) {
                 String file = name + "-" + chart.getKey() + ".svg";
-                chart.getValue().write(folder.resolve(file));
+                chart.getValue().write(directory.resolve(file));
                 writer.printf("%n![%s](%s)%n", chart.getValue().title(), file);
             }
             writer.flush();
-            Files.writeString(folder.resolve(name + ".md"), text.toString());
+            Files.writeString(directory.resolve(name + ".md"), text.toString());
         }
     }
 }

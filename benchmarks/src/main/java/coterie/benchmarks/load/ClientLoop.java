@@ -39,7 +39,7 @@ final class ClientLoop implements Callable<Tallies> {
     private final List<Client> clients;
     private final Arrivals arrivals;
     private final Window window;
-    private final long patienceNanos;
+    private final long timeoutNanos;
     private final Tallies tallies;
     private final ByteBuffer input = ByteBuffer.allocate(INPUT_BYTES);
     private final ArrayDeque<Client> idle;
@@ -48,19 +48,19 @@ final class ClientLoop implements Callable<Tallies> {
     private int inFlight;
 
     /**
-     * @param patienceNanos how long to wait for an answer
+     * @param timeoutNanos how long to wait for an answer
      * @param tallies count what lies in the window
      */
     ClientLoop(
             List<Client> clients,
             Arrivals arrivals,
             Window window,
-            long patienceNanos,
+            long timeoutNanos,
             Tallies tallies) {
         this.clients = clients;
         this.arrivals = arrivals;
         this.window = window;
-        this.patienceNanos = patienceNanos;
+        this.timeoutNanos = timeoutNanos;
         this.tallies = tallies;
         this.idle = new ArrayDeque<>(clients);
     }
@@ -165,7 +165,7 @@ final class ClientLoop implements Callable<Tallies> {
         }
         nextSweepNanos = now + TimeUnit.MILLISECONDS.toNanos(SWEEP_MILLIS);
         for (Client client : clients) {
-            if (client.inFlight() && now - client.sentNanos() > patienceNanos) {
+            if (client.inFlight() && now - client.sentNanos() > timeoutNanos) {
                 failed(client, "no answer", now);
             }
         }

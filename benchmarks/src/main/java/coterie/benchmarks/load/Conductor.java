@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class Conductor {
     private static final long BETWEEN_LOOKS_MILLIS = 100;
-    private static final long PATIENCE_NANOS = 600_000_000_000L;
+    private static final long TIMEOUT_NANOS = 600_000_000_000L;
 
     private final ProcessCluster cluster;
     private final ClusterView view;
@@ -134,7 +134,7 @@ final class Conductor {
 
     /** Waits until nothing is left to mend. */
     void settle() throws IOException, InterruptedException {
-        long deadline = System.nanoTime() + PATIENCE_NANOS;
+        long deadline = System.nanoTime() + TIMEOUT_NANOS;
         while (hints() > 0 || rebuilding() > 0 || isRefilling() || isInRound()) {
             if (System.nanoTime() > deadline) {
                 throw new IOException("the cluster does not come to rest");

@@ -40,7 +40,7 @@ public final class Contexts {
 
     /**
      * What all clients know together: of every key the context of its last answer, so that a write
-     * covers all but what is under way at the same time. May be used by several threads.
+     * covers all but what is in progress at the same time. May be used by several threads.
      */
     HeldContexts shared() {
         return new HeldContexts() {

@@ -25,12 +25,12 @@ public record Endpoint(String host, int port) {
                         parsed.getHost(), parsed.getPort() < 0 ? DEFAULT_PORT : parsed.getPort());
             }
         } catch (MalformedURLException e) {
-            throw new IllegalArgumentException(refusal(url), e);
+            throw new IllegalArgumentException(rejection(url), e);
         }
-        throw new IllegalArgumentException(refusal(url));
+        throw new IllegalArgumentException(rejection(url));
     }
 
-    private static String refusal(String url) {
+    private static String rejection(String url) {
         return "an address must be http://HOST:PORT, not " + url;
     }
 

@@ -7,7 +7,7 @@ import java.util.function.IntFunction;
 
 /** A load generator for other benchmarks, which supply each client's {@link Workload}. */
 public final class Generator {
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private final Subject subject;
     private final SplittableRandom random;
@@ -67,7 +67,7 @@ public final class Generator {
                         warmup,
                         measured,
                         1,
-                        PATIENCE,
+                        TIMEOUT,
                         1,
                         false,
                         1,

@@ -174,7 +174,7 @@ final class LoadRun {
             Workload workload = workloads.apply(client);
             clients.add(new Client(workload, targets, client, plan.valueBytes(), random.split()));
         }
-        return new ClientLoop(clients, arrivals, window, plan.patience().toNanos(), tallies);
+        return new ClientLoop(clients, arrivals, window, plan.timeout().toNanos(), tallies);
     }
 
     private Measured run(List<ClientLoop> loops, Window window, Tallies tallies)

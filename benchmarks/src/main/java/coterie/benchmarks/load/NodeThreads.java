@@ -35,7 +35,7 @@ record NodeThreads(List<Path> tasks) {
         return new NodeThreads(tasks.stream().filter(one -> !earlier.tasks.contains(one)).toList());
     }
 
-    /** The processor time of those that have not ended. */
+    /** The CPU time of those that have not ended. */
     Duration used() {
         return Duration.ofNanos(
                 tasks.stream()

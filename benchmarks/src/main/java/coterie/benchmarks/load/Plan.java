@@ -12,7 +12,7 @@ import java.time.Duration;
  * @param warmup the unmeasured time at the start of each run
  * @param measured the measured time of each run
  * @param runs how often each variant is run
- * @param patience the client's response timeout
+ * @param timeout the client's response timeout
  * @param threads the number of generator threads
  * @param sharedContexts whether the clients share the last context of every key
  * @param contextsPerClient the maximum number of contexts per client, if they are not shared
@@ -25,7 +25,7 @@ public record Plan(
         Duration warmup,
         Duration measured,
         int runs,
-        Duration patience,
+        Duration timeout,
         int threads,
         boolean sharedContexts,
         int contextsPerClient,
@@ -40,7 +40,7 @@ public record Plan(
         atLeast("warmup", 0, warmup.toMillis());
         atLeast("seconds", 1, measured.toMillis());
         atLeast("runs", 1, runs);
-        atLeast("patience-ms", 1, patience.toMillis());
+        atLeast("patience-ms", 1, timeout.toMillis());
         atLeast("threads", 1, threads);
         atLeast("contexts", 1, contextsPerClient);
         if (!Key.isBucket(bucket)) {
@@ -62,7 +62,7 @@ public record Plan(
                 otherWarmup,
                 otherMeasured,
                 runs,
-                patience,
+                timeout,
                 threads,
                 sharedContexts,
                 contextsPerClient,

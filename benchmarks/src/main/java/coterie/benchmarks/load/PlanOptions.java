@@ -78,7 +78,7 @@ public final class PlanOptions {
             paramLabel = "MILLIS",
             defaultValue = "10000",
             description = "The client's timeout for a response. Default: ${DEFAULT-VALUE}.")
-    private int patienceMillis;
+    private int timeoutMillis;
 
     @Option(
             names = "--threads",
@@ -101,7 +101,7 @@ public final class PlanOptions {
                 BenchmarkCommand.duration(warmup),
                 BenchmarkCommand.duration(seconds),
                 runs,
-                Duration.ofMillis(patienceMillis),
+                Duration.ofMillis(timeoutMillis),
                 threads,
                 sharedContexts,
                 contextsPerClient,

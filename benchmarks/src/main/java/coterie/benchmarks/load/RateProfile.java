@@ -38,7 +38,7 @@ public record RateProfile(List<Step> steps, Duration lateness) {
         }
     }
 
-    /** One rate for ever, and patience without end. */
+    /** One rate for ever, and timeout without end. */
     static RateProfile constant(double perSecond) {
         Duration ever = Duration.ofNanos(Long.MAX_VALUE / 2);
         return new RateProfile(List.of(new Step(ever, perSecond)), ever);

@@ -8,9 +8,9 @@ enum RepairWork {
     ANTI_ENTROPY("anti-entropy"),
     /** A node is back after many writes that it missed, and gets its hints. */
     HANDOFF("handoff"),
-    /** A node is back after a crash, and computes its Merkle trees anew. */
+    /** A node is back after a crash, and computes its Merkle trees again. */
     REBUILD("rebuild"),
-    /** A node is back with an empty folder, and gets all that it held. */
+    /** A node is back with an empty directory, and gets all that it held. */
     REFILL("refill");
 
     private final String label;

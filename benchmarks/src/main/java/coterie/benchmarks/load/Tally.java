@@ -56,12 +56,12 @@ public final class Tally {
      *
      * @param kind of those failures
      */
-    public Tally within(Duration patience, String kind) {
+    public Tally within(Duration timeout, String kind) {
         Tally patient = new Tally(absentIsFailure);
         patient.add(this);
         long late = 0;
         for (Histogram latencies : List.of(patient.reads, patient.writes)) {
-            late += cut(latencies, patience.toNanos());
+            late += cut(latencies, timeout.toNanos());
         }
         if (late > 0) {
             patient.failures.merge(kind, late, Long::sum);
@@ -70,11 +70,11 @@ public final class Tally {
     }
 
     /** Takes out what took longer, and says how many those were. */
-    private static long cut(Histogram latencies, long mostNanos) {
+    private static long cut(Histogram latencies, long maxNanos) {
         Histogram late = latencies.copy();
         late.reset();
         for (HistogramIterationValue value : latencies.recordedValues()) {
-            if (value.getValueIteratedTo() > mostNanos) {
+            if (value.getValueIteratedTo() > maxNanos) {
                 late.recordValueWithCount(
                         value.getValueIteratedTo(), value.getCountAtValueIteratedTo());
             }

@@ -55,7 +55,7 @@ public class PaxosDecisionBenchmark {
     public int voters;
 
     private final SortedMap<NodeId, ReplicatedLog> nodes = new TreeMap<>();
-    private final Deque<Delivery> underWay = new ArrayDeque<>();
+    private final Deque<Delivery> inProgress = new ArrayDeque<>();
     private final Bytes command = Bytes.copyOf(new byte[COMMAND_BYTES]);
     private NodeId leader = new NodeId("n1");
     private long nowNanos;
@@ -69,13 +69,13 @@ public class PaxosDecisionBenchmark {
     /** Founds the log and lets one of them lead. */
     @Setup
     public void elect() {
-        List<NodeId> founders =
+        List<NodeId> initialMembers =
                 IntStream.rangeClosed(1, voters).mapToObj(i -> new NodeId("n" + i)).toList();
-        Snapshot founding = Snapshot.founding(Voters.founding(founders), Bytes.EMPTY);
-        for (NodeId id : founders) {
+        Snapshot initial = Snapshot.initial(Voters.initial(initialMembers), Bytes.EMPTY);
+        for (NodeId id : initialMembers) {
             RandomGenerator random = new SplittableRandom(id.hashCode());
-            LogState state = PaxosLog.begin(founding, random);
-            nodes.put(id, PaxosLog.open(id, state, new Ignoring(founders), random, nowNanos));
+            LogState state = PaxosLog.begin(initial, random);
+            nodes.put(id, PaxosLog.open(id, state, new Ignoring(initialMembers), random, nowNanos));
         }
         NodeId elected = null;
         while (elected == null) {
@@ -105,7 +105,7 @@ public class PaxosDecisionBenchmark {
     }
 
     private void settle() {
-        for (Delivery next = underWay.poll(); next != null; next = underWay.poll()) {
+        for (Delivery next = inProgress.poll(); next != null; next = inProgress.poll()) {
             ReplicatedLog node = nodes.get(next.to());
             if (node != null) {
                 act(next.to(), node.receive(next.from(), next.message(), nowNanos));
@@ -120,7 +120,7 @@ public class PaxosDecisionBenchmark {
             }
         }
         for (Effects.Send send : effects.then().sends()) {
-            underWay.add(new Delivery(id, send.to(), send.message()));
+            inProgress.add(new Delivery(id, send.to(), send.message()));
         }
     }
 

@@ -41,7 +41,7 @@ public class PreferenceListBenchmark {
     public int members;
 
     private final Key[] keys = new Key[KEYS];
-    private Ring ring = Ring.founding(List.of(Member.of(new NodeId("n1"))), 64);
+    private Ring ring = Ring.initial(List.of(Member.of(new NodeId("n1"))), 64);
     private int next;
 
     /** Made by JMH. */
@@ -50,11 +50,11 @@ public class PreferenceListBenchmark {
     /** Founds the ring. */
     @Setup
     public void found() {
-        List<Member> founders = new ArrayList<>();
+        List<Member> initialMembers = new ArrayList<>();
         for (int i = 1; i <= members; i++) {
-            founders.add(Member.of(new NodeId("n" + i)));
+            initialMembers.add(Member.of(new NodeId("n" + i)));
         }
-        ring = Ring.founding(founders, PARTITIONER.partitions());
+        ring = Ring.initial(initialMembers, PARTITIONER.partitions());
         for (int i = 0; i < KEYS; i++) {
             keys[i] =
                     Key.of(

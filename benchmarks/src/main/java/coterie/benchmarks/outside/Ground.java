@@ -47,7 +47,7 @@ record Ground(
 
     static final int CLIENTS = 64;
     private static final int CONTEXTS = 4096;
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     /** A load on a cluster, with the keys that it uses. */
     record Case(Bench bench, Bench.Trial trial) {
@@ -120,7 +120,7 @@ record Ground(
                 scale.warmup(),
                 measured,
                 scale.runs(),
-                PATIENCE,
+                TIMEOUT,
                 1,
                 true,
                 CONTEXTS,

@@ -35,7 +35,7 @@ final class Overload {
      * How long a client waits, and lets a node take. What is answered later came in vain; what
      * cannot be sent within the tenth of it, for want of an idle client, is given up.
      */
-    private static final Duration PATIENCE = Duration.ofSeconds(1);
+    private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
     private static final int CLIENTS = 4096;
 
@@ -52,7 +52,7 @@ final class Overload {
 
     /**
      * @param distribution uniform keys show what queues do; of zipfian ones the most popular have
-     *     many writes under way at once, none of which covers another, so that they grow siblings
+     *     many writes in progress at once, none of which covers another, so that they grow siblings
      *     as well
      */
     Overload(Ground ground, KeyDistribution.Name distribution) {
@@ -102,13 +102,13 @@ final class Overload {
         for (int step = 0; step < STEPS; step++) {
             steps.add(new RateProfile.Step(ground.scale().steps().get(step), peak * shares[step]));
         }
-        return new RateProfile(steps, PATIENCE.dividedBy(10));
+        return new RateProfile(steps, TIMEOUT.dividedBy(10));
     }
 
     private Variant variant(Ground.Case load) {
         Variant base = load.trial().variant();
         Quorums patient =
-                base.quorums().with(Quorums.Setting.timeoutMs, Long.toString(PATIENCE.toMillis()));
+                base.quorums().with(Quorums.Setting.timeoutMs, Long.toString(TIMEOUT.toMillis()));
         return new Variant("overload", base.mix(), distribution, CLIENTS, 0, patient);
     }
 
@@ -117,7 +117,7 @@ final class Overload {
                 "second " + (second + 1),
                 run,
                 (double) interval.toNanos() / TimeUnit.SECONDS.toNanos(1),
-                tally.within(PATIENCE, "later than the client's patience"),
+                tally.within(TIMEOUT, "later than the client's patience"),
                 Double.NaN,
                 Double.NaN);
     }
@@ -144,7 +144,7 @@ final class Overload {
                 peak.told(),
                 format(
                         "%,d clients with a timeout of %d s; goodput: requests that succeeded in time",
-                        CLIENTS, PATIENCE.toSeconds()),
+                        CLIENTS, TIMEOUT.toSeconds()),
                 format(
                         "goodput while overloaded, of the peak: least of a second %.0f %%, mean %.0f %%",
                         PERCENT * least / peak.perSecond(), PERCENT * mean / peak.perSecond()),

@@ -10,7 +10,7 @@ import java.util.List;
  * @param warmup before each run
  * @param measured length of each run
  * @param heat how long a cluster is loaded before its first run, to warm up the JIT compiler
- * @param mostKeys the maximum number of keys in a bucket, except in {@link KeyCounts}
+ * @param maxKeys the maximum number of keys in a bucket, except in {@link KeyCounts}
  * @param bytes the maximum total size of a bucket's values
  * @param keyCounts the key counts to compare, ascending
  * @param percents of the peak rate at which latency is measured
@@ -22,7 +22,7 @@ record Scale(
         Duration warmup,
         Duration measured,
         Duration heat,
-        int mostKeys,
+        int maxKeys,
         long bytes,
         List<Integer> keyCounts,
         List<Integer> percents,
@@ -71,17 +71,17 @@ record Scale(
 
     Scale withRuns(int other) {
         return new Scale(
-                other, warmup, measured, heat, mostKeys, bytes, keyCounts, percents, steps,
+                other, warmup, measured, heat, maxKeys, bytes, keyCounts, percents, steps,
                 detection);
     }
 
     Scale withKeyCounts(List<Integer> other) {
         return new Scale(
-                runs, warmup, measured, heat, mostKeys, bytes, other, percents, steps, detection);
+                runs, warmup, measured, heat, maxKeys, bytes, other, percents, steps, detection);
     }
 
     /** Keys of a bucket whose values have that length. */
     int keys(int valueBytes) {
-        return Math.clamp(bytes / Math.max(1, valueBytes), 1, mostKeys);
+        return Math.clamp(bytes / Math.max(1, valueBytes), 1, maxKeys);
     }
 }

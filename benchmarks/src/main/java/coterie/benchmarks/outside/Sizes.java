@@ -32,7 +32,7 @@ final class Sizes {
             String keys =
                     format(
                             "keys: at most %,d for each length, and %d MiB of values",
-                            ground.scale().mostKeys(), ground.scale().bytes() >> 20);
+                            ground.scale().maxKeys(), ground.scale().bytes() >> 20);
             return new Section(
                     "sizes", "Values of 100 B to 256 KiB", List.of(keys), ground.rows(cases));
         }

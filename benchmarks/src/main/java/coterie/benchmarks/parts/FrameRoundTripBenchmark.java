@@ -67,9 +67,9 @@ public class FrameRoundTripBenchmark {
     private static final NodeId ASKS = new NodeId("n1");
     private static final NodeId ANSWERS = new NodeId("n2");
     private static final int VALUE_BYTES = 1024;
-    private static final long PATIENCE_SECONDS = 10;
+    private static final long TIMEOUT_SECONDS = 10;
 
-    /** How many questions are sent at once; the next when all of them are answered. */
+    /** How many requests are sent at once; the next when all of them are answered. */
     @Param({"1", "64"})
     public int together;
 
@@ -104,7 +104,7 @@ public class FrameRoundTripBenchmark {
         await(one.start(new Asker(), () -> List.of(1L), () -> Epoch.FIRST));
         ShardLoop answering = two.shards().getFirst();
         await(two.start(new Answerer(answering), () -> List.of(2L), () -> Epoch.FIRST));
-        if (!connected.await(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+        if (!connected.await(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             throw new IllegalStateException("the two do not find each other");
         }
     }
@@ -141,7 +141,7 @@ public class FrameRoundTripBenchmark {
     private static void await(Future<?> future) throws InterruptedException {
         CountDownLatch ended = new CountDownLatch(1);
         future.onComplete(_ -> ended.countDown());
-        if (!ended.await(PATIENCE_SECONDS, TimeUnit.SECONDS) || future.failed()) {
+        if (!ended.await(TIMEOUT_SECONDS, TimeUnit.SECONDS) || future.failed()) {
             throw new IllegalStateException("not done", future.cause());
         }
     }
@@ -157,7 +157,7 @@ public class FrameRoundTripBenchmark {
         }
     }
 
-    /** So many questions and their answers. */
+    /** So many requests and their answers. */
     @Benchmark
     public void roundTrips() throws InterruptedException {
         ShardLoop loop = asking;

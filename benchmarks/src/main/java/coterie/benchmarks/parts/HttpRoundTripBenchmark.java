@@ -57,7 +57,7 @@ public class HttpRoundTripBenchmark {
 
     private final byte[] buffer = new byte[1 << 14];
     private byte[] encoded = {};
-    private @Nullable TempDirectory folder;
+    private @Nullable TempDirectory directory;
     private @Nullable LocalCluster cluster;
     private @Nullable Socket socket;
     private volatile @Nullable Throwable broken;
@@ -71,8 +71,8 @@ public class HttpRoundTripBenchmark {
         int port = Ports.free(1).getFirst();
         ProcessShare host = new ProcessShare(1, "benchmark", invariant -> broken = invariant);
         SettingSources sources = new SettingSources().flag(Setting.STORAGE_DURABILITY, "async");
-        folder = TempDirectory.create();
-        cluster = new LocalCluster(1, port, folder.path(), Settings.from(sources), host);
+        directory = TempDirectory.create();
+        cluster = new LocalCluster(1, port, directory.path(), Settings.from(sources), host);
         cluster.start();
         socket = new Socket(InetAddress.getLoopbackAddress(), port);
         socket.setTcpNoDelay(true);
@@ -128,8 +128,8 @@ public class HttpRoundTripBenchmark {
         if (running != null) {
             running.nodes().forEach(running::kill);
         }
-        if (folder != null) {
-            folder.close();
+        if (directory != null) {
+            directory.close();
         }
         Throwable invariant = broken;
         if (invariant != null) {

@@ -15,7 +15,7 @@ import org.openjdk.jmh.results.RunResult;
  */
 record Part(String name, SortedMap<String, String> parameters) {
 
-    /** How many are under way at once, where a benchmark has such groups. */
+    /** How many are in progress at once, where a benchmark has such groups. */
     private static final String TOGETHER = "together";
 
     private static final String SUFFIX = "Benchmark";

@@ -43,7 +43,7 @@ final class ShardInFolder {
     private static final Duration SYNC_INTERVAL = Duration.ofMillis(200);
     private static final SiblingLimits LIMITS = new SiblingLimits(100, 10L << 20);
 
-    private final TempDirectory folder;
+    private final TempDirectory directory;
     private final DataFolder data;
     private final StorageEngine engine;
     private final Key[] keys = new Key[KEYS];
@@ -55,8 +55,8 @@ final class ShardInFolder {
     private final Content value;
     private volatile @Nullable Held held;
 
-    private ShardInFolder(TempDirectory folder, DataFolder data) throws IOException {
-        this.folder = folder;
+    private ShardInFolder(TempDirectory directory, DataFolder data) throws IOException {
+        this.directory = directory;
         this.data = data;
         this.engine = data.openShard(0, new Partitioner(PARTITIONS), Runnable::run);
         byte[] bytes = new byte[VALUE_BYTES];
@@ -71,18 +71,18 @@ final class ShardInFolder {
 
     /** Makes one and fills it. */
     static ShardInFolder make(boolean synced) throws IOException, InterruptedException {
-        TempDirectory folder = TempDirectory.create();
+        TempDirectory directory = TempDirectory.create();
         NodeId node = new NodeId("n1");
         StorageSettings settings = StorageSettings.defaults(1);
         DataFolder data =
                 DataFolder.open(
-                        folder.path(),
+                        directory.path(),
                         ClusterId.of(List.of(node), PARTITIONS),
                         node,
                         synced
                                 ? settings
                                 : settings.withDurability(Durability.ASYNC, SYNC_INTERVAL));
-        ShardInFolder shard = new ShardInFolder(folder, data);
+        ShardInFolder shard = new ShardInFolder(directory, data);
         for (int from = 0; from < KEYS; from += FILLED_AT_ONCE) {
             shard.writeFrom(from, FILLED_AT_ONCE);
         }
@@ -140,12 +140,12 @@ final class ShardInFolder {
         return held;
     }
 
-    /** Closes it and deletes its folder. */
+    /** Closes it and deletes its directory. */
     void close() throws IOException, InterruptedException {
         CountDownLatch closed = new CountDownLatch(1);
         engine.close(closed::countDown);
         closed.await();
         data.close();
-        folder.close();
+        directory.close();
     }
 }

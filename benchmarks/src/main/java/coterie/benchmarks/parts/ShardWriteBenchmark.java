@@ -27,7 +27,9 @@ import org.openjdk.jmh.annotations.Warmup;
 @Measurement(iterations = 3, time = 1)
 @Fork(1)
 public class ShardWriteBenchmark {
-    /** How many writes are under way at once; the next begin when all of them are acknowledged. */
+    /**
+     * How many writes are in progress at once; the next begin when all of them are acknowledged.
+     */
     @Param({"1", "8", "32", "128", "512"})
     public int together;
 

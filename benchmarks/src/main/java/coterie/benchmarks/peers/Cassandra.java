@@ -42,7 +42,7 @@ public final class Cassandra extends Peer {
                     "jdk.internal.ref",
                     "sun.nio.ch");
 
-    private static final int MOST_TRIES = 30;
+    private static final int MAX_TRIES = 30;
 
     private final Path jars;
     private final String java;
@@ -84,9 +84,9 @@ public final class Cassandra extends Peer {
     public Subject start(ProcessCluster cluster) throws IOException, InterruptedException {
         List<Endpoint> ports = loopback(Ports.free(2 * NODES));
         for (int node = 0; node < NODES; node++) {
-            Path folder = folder(cluster, node);
-            Files.writeString(folder.resolve("cassandra.yaml"), settings(ports, node));
-            Files.writeString(folder.resolve("logback.xml"), LOGGING);
+            Path directory = directory(cluster, node);
+            Files.writeString(directory.resolve("cassandra.yaml"), settings(ports, node));
+            Files.writeString(directory.resolve("logback.xml"), LOGGING);
             launch(cluster, command());
             await(cluster, node, "Startup complete");
         }
@@ -146,14 +146,14 @@ public final class Cassandra extends Peer {
         return command;
     }
 
-    /** A node refuses the statements until it has heard of the table. */
+    /** A node rejects the statements until it has heard of the table. */
     private static CqlConversation.Statements prepare(Endpoint node)
             throws IOException, InterruptedException {
         for (int tries = 1; ; tries++) {
             try {
                 return CqlConversation.prepare(node);
             } catch (IOException e) {
-                if (tries == MOST_TRIES) {
+                if (tries == MAX_TRIES) {
                     throw e;
                 }
                 TimeUnit.SECONDS.sleep(1);

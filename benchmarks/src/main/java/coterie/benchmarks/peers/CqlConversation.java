@@ -30,7 +30,7 @@ final class CqlConversation extends FramedConversation {
     private static final byte EXECUTE = 10;
     private static final short QUORUM = 4;
     private static final byte VALUES_WITHOUT_METADATA = 3;
-    private static final int PATIENCE_MILLIS = 60_000;
+    private static final int TIMEOUT_MILLIS = 60_000;
 
     private final Values values;
     private final Statements statements;
@@ -97,7 +97,7 @@ final class CqlConversation extends FramedConversation {
 
     private static ByteBuffer call(SocketChannel channel, ByteBuffer request) throws IOException {
         channel.write(end(request).flip());
-        channel.socket().setSoTimeout(PATIENCE_MILLIS);
+        channel.socket().setSoTimeout(TIMEOUT_MILLIS);
         DataInputStream in = new DataInputStream(channel.socket().getInputStream());
         in.skipNBytes(OPCODE_AT);
         byte opcode = in.readByte();

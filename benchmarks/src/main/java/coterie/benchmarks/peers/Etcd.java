@@ -51,7 +51,7 @@ public final class Etcd extends Peer {
                             "--listen-peer-urls=" + peer,
                             "--initial-advertise-peer-urls=" + peer,
                             "--initial-cluster=" + members,
-                            // It keeps every revision, and would refuse writes beyond 2 GiB of
+                            // It keeps every revision, and would reject writes beyond 2 GiB of
                             // them.
                             "--quota-backend-bytes=" + (8L << 30)));
         }

@@ -20,7 +20,7 @@ public abstract class Peer {
     static final int NODES = 3;
     static final String HOST = "127.0.0.1";
 
-    private static final Duration PATIENCE = Duration.ofMinutes(5);
+    private static final Duration TIMEOUT = Duration.ofMinutes(5);
     private static final long PAUSE_MILLIS = 200;
     private static final int SHOWN_LINES = 10;
 
@@ -40,7 +40,7 @@ public abstract class Peer {
 
     static boolean isOnPath(String program) {
         return Stream.of(System.getenv().getOrDefault("PATH", "").split(":", -1))
-                .anyMatch(folder -> Files.isExecutable(Path.of(folder, program)));
+                .anyMatch(directory -> Files.isExecutable(Path.of(directory, program)));
     }
 
     static String versionOf(String program) throws IOException {
@@ -58,28 +58,28 @@ public abstract class Peer {
         return ports.stream().map(port -> new Endpoint(HOST, port)).toList();
     }
 
-    static Path folder(ProcessCluster cluster, int node) throws IOException {
+    static Path directory(ProcessCluster cluster, int node) throws IOException {
         return Files.createDirectories(cluster.directory().resolve("n" + node));
     }
 
-    /** Starts the next node in a folder of its own. */
+    /** Starts the next node in a directory of its own. */
     static void launch(ProcessCluster cluster, List<String> command) throws IOException {
-        Path folder = folder(cluster, cluster.processes().size());
+        Path directory = directory(cluster, cluster.processes().size());
         cluster.launch(
                 new ProcessBuilder(command)
-                        .directory(folder.toFile())
+                        .directory(directory.toFile())
                         .redirectErrorStream(true)
-                        .redirectOutput(folder.resolve("log").toFile()));
+                        .redirectOutput(directory.resolve("log").toFile()));
     }
 
     /** Waits until a node's log says so. */
     final void await(ProcessCluster cluster, int node, String words)
             throws IOException, InterruptedException {
         long begun = System.nanoTime();
-        Path log = folder(cluster, node).resolve("log");
+        Path log = directory(cluster, node).resolve("log");
         while (!Files.readString(log, ISO_8859_1).contains(words)) {
             if (cluster.processes().get(node).waitFor(PAUSE_MILLIS, TimeUnit.MILLISECONDS)
-                    || System.nanoTime() - begun > PATIENCE.toNanos()) {
+                    || System.nanoTime() - begun > TIMEOUT.toNanos()) {
                 List<String> lines = Files.readAllLines(log, ISO_8859_1);
                 throw new IOException(
                         name()

@@ -38,7 +38,7 @@ public final class Redis extends Peer {
         List<Endpoint> ports = loopback(Ports.free(NODES));
         for (int node = 0; node < NODES; node++) {
             Files.writeString(
-                    folder(cluster, node).resolve("redis.conf"),
+                    directory(cluster, node).resolve("redis.conf"),
                     """
                     bind %s
                     port %s

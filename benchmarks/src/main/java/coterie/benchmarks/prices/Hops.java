@@ -23,7 +23,7 @@ final class Hops implements Crossings {
     private final Samples a = new Samples();
     private final Samples r = new Samples();
     private final Samples s = new Samples();
-    private final Map<Asked, Crossing> underWay = new ConcurrentHashMap<>();
+    private final Map<Asked, Crossing> inProgress = new ConcurrentHashMap<>();
     private final Map<Key, Long> firstSent = new ConcurrentHashMap<>();
     private volatile boolean recording;
 
@@ -62,7 +62,7 @@ final class Hops implements Crossings {
             }
             case Request.Read read -> begin(new Asked(from, read.id()), r, s, now);
             case Reply.Stored _, Reply.HeldReply _ ->
-                    underWay.computeIfPresent(
+                    inProgress.computeIfPresent(
                             new Asked(to, message.id()),
                             (_, crossing) ->
                                     new Crossing(
@@ -76,13 +76,13 @@ final class Hops implements Crossings {
 
     private void begin(Asked asked, Samples there, Samples back, long now) {
         if (recording) {
-            underWay.put(asked, new Crossing(there, back, now, 0));
+            inProgress.put(asked, new Crossing(there, back, now, 0));
         }
     }
 
     private void heard(NodeId self, Message message) {
         if (message instanceof Reply.Stored || message instanceof Reply.HeldReply) {
-            Crossing crossing = underWay.remove(new Asked(self, message.id()));
+            Crossing crossing = inProgress.remove(new Asked(self, message.id()));
             if (crossing != null && crossing.answeredNanos != 0) {
                 crossing.there.addNanos(crossing.answeredNanos - crossing.leftNanos);
                 crossing.back.addNanos(System.nanoTime() - crossing.answeredNanos);

@@ -31,7 +31,7 @@ final class InProcessCluster implements AutoCloseable {
 
     private static final int SHARED_KEYS = 2048;
     private static final int ANY_PORT = 0;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private static @Nullable InProcessCluster shared;
@@ -147,7 +147,7 @@ final class InProcessCluster implements AutoCloseable {
     /** Waits until every other node shows the dead one as unreachable. */
     private static void awaitUnreachable(LocalCluster cluster, NodeId dead)
             throws InterruptedException, IOException {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         for (NodeId id : cluster.nodes()) {
             Server server = cluster.running(id);
             while (server != null && isReachable(server, dead)) {

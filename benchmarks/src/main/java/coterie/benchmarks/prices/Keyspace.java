@@ -34,7 +34,7 @@ final class Keyspace {
     static final int VALUE_BYTES = 1024;
 
     private static final int LOADED_AT_ONCE = 64;
-    private static final long PATIENCE_NANOS = 20_000_000_000L;
+    private static final long TIMEOUT_NANOS = 20_000_000_000L;
 
     private final int keys;
     private final Map<Need, Stored> byNeed = new HashMap<>();
@@ -111,7 +111,7 @@ final class Keyspace {
                                     need.n(),
                                     Count.Word.ALL,
                                     Quorum.Kind.STRICT,
-                                    PATIENCE_NANOS),
+                                    TIMEOUT_NANOS),
                             outcome -> {
                                 if (outcome instanceof WriteOutcome.Written written) {
                                     contexts.set(index, written.context());
@@ -125,7 +125,7 @@ final class Keyspace {
                 entries.getFirst()
                         .strongKeys()
                         .strong(
-                                new StrongRequest(key, change(), null, PATIENCE_NANOS),
+                                new StrongRequest(key, change(), null, TIMEOUT_NANOS),
                                 outcome -> {
                                     failed.addAndGet(outcome instanceof Failure ? 1 : 0);
                                     room.release();

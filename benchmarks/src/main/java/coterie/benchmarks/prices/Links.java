@@ -41,7 +41,7 @@ enum Links {
         };
     }
 
-    /** Of acknowledgements, and of a read's question and answer. */
+    /** Of acknowledgements, and of a read's request and answer. */
     Delay others() {
         return switch (this) {
             case NONE -> Delay.NONE;

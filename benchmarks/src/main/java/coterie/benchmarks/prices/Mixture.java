@@ -7,13 +7,13 @@ import java.util.random.RandomGenerator;
  * A delay drawn from a mixture of a Pareto and an exponential distribution, plus a constant.
  *
  * @param paretoShare the fraction of delays that are Pareto-distributed, 0 to 1
- * @param leastMillis the Pareto distribution's minimum (x_m), in milliseconds
+ * @param minMillis the Pareto distribution's minimum (x_m), in milliseconds
  * @param alpha its shape; the smaller, the heavier its tail
  * @param lambda the exponential distribution's rate per millisecond
  * @param constantMillis added to every delay
  */
 record Mixture(
-        double paretoShare, double leastMillis, double alpha, double lambda, double constantMillis)
+        double paretoShare, double minMillis, double alpha, double lambda, double constantMillis)
         implements Delay {
 
     private static final double NANOS_PER_MILLI = 1e6;
@@ -23,13 +23,13 @@ record Mixture(
         boolean pareto = random.nextDouble() < paretoShare;
         double atLeast = 1 - random.nextDouble();
         double millis =
-                pareto ? leastMillis / Math.pow(atLeast, 1 / alpha) : -Math.log(atLeast) / lambda;
+                pareto ? minMillis / Math.pow(atLeast, 1 / alpha) : -Math.log(atLeast) / lambda;
         return Math.round((constantMillis + millis) * NANOS_PER_MILLI);
     }
 
     /** The same, so much later. */
     Mixture plus(double millis) {
-        return new Mixture(paretoShare, leastMillis, alpha, lambda, constantMillis + millis);
+        return new Mixture(paretoShare, minMillis, alpha, lambda, constantMillis + millis);
     }
 
     @Override
@@ -39,7 +39,7 @@ record Mixture(
                 "%s%.2f %%: Pareto x_m %s ms, α %s; %.2f %%: exponential λ %s/ms",
                 constantMillis > 0 ? constantMillis + " ms + " : "",
                 100 * paretoShare,
-                leastMillis,
+                minMillis,
                 alpha,
                 100 * (1 - paretoShare),
                 lambda);

@@ -30,7 +30,7 @@ import picocli.CommandLine.Option;
         },
         footer = "coterie bench staleness --short --links wan")
 public final class StalenessCommand extends BenchmarkCommand {
-    private static final double MOST_MILLIS_QUICK = 50;
+    private static final double MAX_MILLIS_QUICK = 50;
     private static final int SHORT_TRIALS = 500;
     private static final int TRIALS = 3000;
     private static final int NODES = 3;
@@ -111,7 +111,7 @@ public final class StalenessCommand extends BenchmarkCommand {
     private List<Double> times(Links link) {
         double most =
                 switch (link) {
-                    case NONE, LNKD_SSD -> MOST_MILLIS_QUICK;
+                    case NONE, LNKD_SSD -> MAX_MILLIS_QUICK;
                     case LNKD_DISK -> 200;
                     case WAN -> 300;
                     case YMMR -> 2000;

@@ -32,8 +32,8 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class StalenessTrial {
 
-    /** So many writes and reads are under way at most; at the bound the next one waits. */
-    static final int UNDER_WAY = 4096;
+    /** So many writes and reads are in progress at most; at the bound the next one waits. */
+    static final int IN_PROGRESS = 4096;
 
     private static final int VALUE_BYTES = 100;
     private static final long TIMEOUT_NANOS = 20_000_000_000L;
@@ -43,7 +43,7 @@ final class StalenessTrial {
     private final SplittableRandom random;
     private final Hops hops = new Hops();
     private final Samples local = new Samples();
-    private final Semaphore room = new Semaphore(UNDER_WAY);
+    private final Semaphore room = new Semaphore(IN_PROGRESS);
     private final Content value = new Content("application/octet-stream", new byte[VALUE_BYTES]);
 
     /**
@@ -158,8 +158,8 @@ final class StalenessTrial {
             room.acquire();
             begin(cluster, line, trials.get(i), reads, stale);
         }
-        room.acquire(UNDER_WAY);
-        room.release(UNDER_WAY);
+        room.acquire(IN_PROGRESS);
+        room.release(IN_PROGRESS);
     }
 
     private void begin(

@@ -63,7 +63,7 @@ final class Replica {
         this.node =
                 new Node(
                         id,
-                        AgreedState.founding(ring),
+                        AgreedState.initial(ring),
                         settings,
                         List.of(new ShardParts(environment, environment, engine, _ -> {})));
     }

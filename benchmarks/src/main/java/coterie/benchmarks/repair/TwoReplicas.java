@@ -27,7 +27,7 @@ final class TwoReplicas {
     private static final int BATCH = 512;
 
     /** After which something is wrong. */
-    private static final long PATIENCE_NANOS = 3_600_000_000_000L;
+    private static final long TIMEOUT_NANOS = 3_600_000_000_000L;
 
     private static final List<NodeId> IDS = List.of(new NodeId("n1"), new NodeId("n2"));
 
@@ -37,7 +37,7 @@ final class TwoReplicas {
     private final int valueBytes;
     private int keys;
     private int newestVersion = 1;
-    private int underWay;
+    private int inProgress;
     private int lastRound;
 
     /**
@@ -48,7 +48,7 @@ final class TwoReplicas {
     TwoReplicas(int valueBytes) {
         this.valueBytes = valueBytes;
         List<Member> members = IDS.stream().map(id -> new Member(id, "default", 1)).toList();
-        Ring ring = Ring.founding(members, PARTITIONS);
+        Ring ring = Ring.initial(members, PARTITIONS);
         SplittableRandom random = new SplittableRandom(1);
         this.replicas =
                 IDS.stream()
@@ -76,7 +76,7 @@ final class TwoReplicas {
             Written written = Written.of(keys, 1, valueBytes);
             replicas.forEach(replica -> store(replica, written));
         }
-        runUntil(() -> underWay == 0);
+        runUntil(() -> inProgress == 0);
     }
 
     /**
@@ -94,12 +94,12 @@ final class TwoReplicas {
             store(replicas.get(i % replicas.size()), written);
             bytes += written.bytes();
         }
-        runUntil(() -> underWay == 0);
+        runUntil(() -> inProgress == 0);
         return bytes;
     }
 
     private void store(Replica replica, Written written) {
-        underWay++;
+        inProgress++;
         replica.store(
                 written,
                 new UpdateListener() {
@@ -108,11 +108,11 @@ final class TwoReplicas {
                         if (!(outcome instanceof UpdateOutcome.Durable)) {
                             throw new IllegalStateException("not stored: " + outcome);
                         }
-                        underWay--;
+                        inProgress--;
                     }
                 });
-        if (underWay >= BATCH) {
-            runUntil(() -> underWay == 0);
+        if (inProgress >= BATCH) {
+            runUntil(() -> inProgress == 0);
         }
     }
 
@@ -147,7 +147,7 @@ final class TwoReplicas {
     }
 
     private void runUntil(BooleanSupplier condition) {
-        long deadline = time.nanos() + PATIENCE_NANOS;
+        long deadline = time.nanos() + TIMEOUT_NANOS;
         while (!condition.getAsBoolean()) {
             if (time.nanos() > deadline || !time.step()) {
                 throw new IllegalStateException("the replicas do not come to rest");

@@ -81,11 +81,10 @@ public final class UpkeepCommand extends BenchmarkCommand {
         return 0;
     }
 
-    private List<UpkeepTrial.Took> measure(Path folder) throws IOException, InterruptedException {
+    private List<UpkeepTrial.Took> measure(Path dir) throws IOException, InterruptedException {
         NodeId node = new NodeId("n1");
         ClusterId cluster = ClusterId.of(List.of(node), TwoReplicas.PARTITIONS);
-        try (DataFolder data =
-                DataFolder.open(folder, cluster, node, StorageSettings.defaults(1))) {
+        try (DataFolder data = DataFolder.open(dir, cluster, node, StorageSettings.defaults(1))) {
             Engine engine = data.openShard(0, UpkeepTrial.partitioner(), Runnable::run);
             UpkeepTrial trial = new UpkeepTrial(engine, "shard-0-", keys, valueBytes);
             List<UpkeepTrial.Took> took = new ArrayList<>();

@@ -103,7 +103,7 @@ final class UpkeepTrial {
 
     /**
      * Overwrites so many keys, drawn evenly, each with the context of what it holds. Of those that
-     * are under way at a time, none is drawn twice.
+     * are in progress at a time, none is drawn twice.
      */
     Took measure(int writes) throws InterruptedException {
         int[] drawn = random.ints(writes, 0, keys.length).toArray();

@@ -24,7 +24,7 @@ record Written(Key key, Siblings siblings, int version) {
     private static final long WRITTEN_AT_MILLIS = 1_795_000_000_000L;
 
     /** How far apart the versions of the keys are counted, so that no two share a dot. */
-    private static final long MOST_KEYS = 1L << 32;
+    private static final long MAX_KEYS = 1L << 32;
 
     /**
      * A version of the key of a number.
@@ -34,7 +34,7 @@ record Written(Key key, Siblings siblings, int version) {
     static Written of(int key, int version, int valueBytes) {
         Actor actor = new Actor(INCARNATION, key + 1L);
         Siblings siblings = Siblings.NONE;
-        Dot dot = new Dot(actor, key + 1L + (version - 1) * MOST_KEYS);
+        Dot dot = new Dot(actor, key + 1L + (version - 1) * MAX_KEYS);
         Content value = new Content("application/octet-stream", new byte[valueBytes]);
         siblings = siblings.write(CausalContext.EMPTY, new Sibling(dot, WRITTEN_AT_MILLIS, value));
         byte[] name =

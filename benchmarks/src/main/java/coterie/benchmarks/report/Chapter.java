@@ -101,7 +101,7 @@ record Chapter(
         return new Chapter(name, title, question, arguments, Duration.ofMinutes(isShort ? 1 : 4));
     }
 
-    /** What follows {@code ./coterie} if its files are to be in a folder. */
+    /** What follows {@code ./coterie} if its files are to be in a directory. */
     List<String> command(String output) {
         List<String> command = new ArrayList<>(arguments);
         int last = command.indexOf("--compare"); // takes all words that follow it

@@ -16,19 +16,19 @@ import java.util.stream.Collectors;
 final class Contents {
     private static final String NAME = "README.md";
 
-    private final Path folder;
+    private final Path directory;
     private final List<Chapter> chapters;
 
-    Contents(Path folder, List<Chapter> chapters) {
-        this.folder = folder;
+    Contents(Path directory, List<Chapter> chapters) {
+        this.directory = directory;
         this.chapters = List.copyOf(chapters);
     }
 
-    /** Writes it anew from what the chapters' files say. */
+    /** Writes it again from what the chapters' files say. */
     void write() throws IOException {
         Map<Chapter, Finding> findings = new LinkedHashMap<>();
         for (Chapter chapter : chapters) {
-            Finding.read(folder, chapter).ifPresent(finding -> findings.put(chapter, finding));
+            Finding.read(directory, chapter).ifPresent(finding -> findings.put(chapter, finding));
         }
         StringWriter text = new StringWriter();
         PrintWriter out = new PrintWriter(text);
@@ -36,12 +36,12 @@ final class Contents {
         table(findings, out);
         findings.forEach((chapter, finding) -> chapter(chapter, finding, out));
         out.flush();
-        Files.createDirectories(folder);
-        Files.writeString(folder.resolve(NAME), text.toString());
+        Files.createDirectories(directory);
+        Files.writeString(directory.resolve(NAME), text.toString());
     }
 
     private void beginning(Map<Chapter, Finding> findings, PrintWriter out) {
-        boolean isExplained = Files.exists(folder.resolve("../benchmarks.md"));
+        boolean isExplained = Files.exists(directory.resolve("../benchmarks.md"));
         out.println("# What was measured");
         out.println();
         out.println(

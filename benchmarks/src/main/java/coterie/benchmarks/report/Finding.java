@@ -39,8 +39,8 @@ record Finding(
     /**
      * Reads a chapter's file; empty where there is none, or none that names its commit and command.
      */
-    static Optional<Finding> read(Path folder, Chapter chapter) throws IOException {
-        Path file = folder.resolve(chapter.name() + ".md");
+    static Optional<Finding> read(Path directory, Chapter chapter) throws IOException {
+        Path file = directory.resolve(chapter.name() + ".md");
         if (!Files.exists(file)) {
             return Optional.empty();
         }

@@ -27,24 +27,24 @@ final class Report {
         int run(List<String> arguments) throws IOException, InterruptedException;
     }
 
-    private final Path folder;
+    private final Path directory;
     private final String commit;
     private final Launcher launcher;
     private final LongSupplier nanoTime;
     private final PrintWriter progress;
 
     /**
-     * @param folder for what is written, and where it is looked for
+     * @param directory for what is written, and where it is looked for
      * @param commit of the sources; of one that ends in {@code -dirty} nothing counts as measured
      * @param nanoTime the clock that says how long a chapter took
      */
     Report(
-            Path folder,
+            Path directory,
             String commit,
             Launcher launcher,
             LongSupplier nanoTime,
             PrintWriter progress) {
-        this.folder = folder;
+        this.directory = directory;
         this.commit = commit;
         this.launcher = launcher;
         this.nanoTime = nanoTime;
@@ -68,7 +68,7 @@ final class Report {
 
     /** Whether its file names this commit and its command. */
     private boolean isWritten(Chapter chapter) throws IOException {
-        return Finding.read(folder, chapter)
+        return Finding.read(directory, chapter)
                 .filter(finding -> finding.commit().equals(commit))
                 .filter(finding -> finding.command().equals(typed(chapter)))
                 .isPresent();
@@ -82,7 +82,7 @@ final class Report {
                 chapters.size(),
                 commit,
                 Contents.written(estimate(chapters)),
-                folder);
+                directory);
         for (Chapter chapter : chapters) {
             progress.printf(
                     "  %-12s about %-9s %s%n",
@@ -99,7 +99,7 @@ final class Report {
      */
     List<String> measure(List<Chapter> chapters, List<Chapter> all)
             throws IOException, InterruptedException {
-        Contents contents = new Contents(folder, all);
+        Contents contents = new Contents(directory, all);
         contents.write();
         List<String> failed = new ArrayList<>();
         for (int i = 0; i < chapters.size(); i++) {
@@ -113,7 +113,7 @@ final class Report {
                     Contents.written(estimate(chapter)));
             progress.flush();
             long start = nanoTime.getAsLong();
-            int status = launcher.run(chapter.command(folder.toString()));
+            int status = launcher.run(chapter.command(directory.toString()));
             Duration took = Duration.ofNanos(nanoTime.getAsLong() - start);
             // It may have written nothing, or the sources may have moved on meanwhile.
             boolean isDone = status == 0 && isWritten(chapter);
@@ -146,7 +146,7 @@ final class Report {
 
     /** What the same command took the last time, if that is known. */
     private Duration estimate(Chapter chapter) throws IOException {
-        return Finding.read(folder, chapter)
+        return Finding.read(directory, chapter)
                 .filter(finding -> finding.command().equals(typed(chapter)))
                 .map(Finding::took)
                 .filter(took -> !took.isZero())
@@ -154,6 +154,6 @@ final class Report {
     }
 
     private String typed(Chapter chapter) {
-        return TableOptions.typed(chapter.command(folder.toString()));
+        return TableOptions.typed(chapter.command(directory.toString()));
     }
 }

@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 public final class Commit {
 
     private static final String UNKNOWN = "unknown";
-    private static final long PATIENCE_SECONDS = 5;
+    private static final long TIMEOUT_SECONDS = 5;
 
     private Commit() {}
 
@@ -22,19 +22,19 @@ public final class Commit {
     public static String current() throws InterruptedException {
         Path place =
                 Path.of(Commit.class.getProtectionDomain().getCodeSource().getLocation().getPath());
-        Path folder = place.getParent();
-        return folder == null ? UNKNOWN : at(folder);
+        Path dir = place.getParent();
+        return dir == null ? UNKNOWN : at(dir);
     }
 
-    /** That of the work tree which the folder is in. */
-    static String at(Path folder) throws InterruptedException {
+    /** That of the work tree which the directory is in. */
+    static String at(Path dir) throws InterruptedException {
         try {
-            Told id = git(folder, "rev-parse", "--short=12", "HEAD");
+            Told id = git(dir, "rev-parse", "--short=12", "HEAD");
             if (id.status() != 0) {
                 return UNKNOWN;
             }
             Told changed =
-                    git(folder, "diff", "--quiet", "HEAD", "--", ":(top)", ":(top,exclude)docs");
+                    git(dir, "diff", "--quiet", "HEAD", "--", ":(top)", ":(top,exclude)docs");
             return changed.status() == 0 ? id.text() : id.text() + "-dirty";
         } catch (IOException noGit) {
             return UNKNOWN;
@@ -43,19 +43,19 @@ public final class Commit {
 
     private record Told(int status, String text) {}
 
-    private static Told git(Path folder, String... arguments)
+    private static Told git(Path dir, String... arguments)
             throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of("git"));
         command.addAll(List.of(arguments));
         Process git =
                 new ProcessBuilder(command)
-                        .directory(folder.toFile())
+                        .directory(dir.toFile())
                         .redirectError(ProcessBuilder.Redirect.DISCARD)
                         .start();
         git.getOutputStream().close();
         String text =
                 new String(git.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
-        if (!git.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+        if (!git.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             git.destroyForcibly();
             throw new IOException("git does not answer");
         }

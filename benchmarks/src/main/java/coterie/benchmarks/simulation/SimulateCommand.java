@@ -37,8 +37,8 @@ import picocli.CommandLine.Spec;
         footer = "coterie simulate --seeds 1..100")
 public final class SimulateCommand implements Subcommand {
 
-    private static final int MOST_NODES = 9;
-    private static final int MOST_SHARDS = 16;
+    private static final int MAX_NODES = 9;
+    private static final int MAX_SHARDS = 16;
 
     @Spec private @Nullable CommandSpec spec;
 
@@ -127,14 +127,14 @@ public final class SimulateCommand implements Subcommand {
                             ? "Missing required option: '--seeds=A..B'"
                             : "--scenario needs --protocol");
         }
-        if (shards < 0 || shards > MOST_SHARDS || nodes < 0 || nodes > MOST_NODES || every < 1) {
+        if (shards < 0 || shards > MAX_SHARDS || nodes < 0 || nodes > MAX_NODES || every < 1) {
             throw new ParameterException(
                     command.commandLine(),
                     String.format(
                             Locale.ROOT,
                             "--shards is 1 to %d, --nodes 1 to %d, --every at least 1",
-                            MOST_SHARDS,
-                            MOST_NODES));
+                            MAX_SHARDS,
+                            MAX_NODES));
         }
         if (log != LogProtocol.PAXOS && changes <= 0) {
             throw new ParameterException(command.commandLine(), "--log needs --changes");

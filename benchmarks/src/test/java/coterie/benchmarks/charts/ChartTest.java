@@ -18,7 +18,7 @@ import org.xml.sax.InputSource;
 
 class ChartTest {
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     private static final Point GAP = new Point(3, Double.NaN);
 
@@ -43,9 +43,9 @@ class ChartTest {
     }
 
     @Test
-    void aFileHoldsTheChartAndItsFolderIsMade() throws Exception {
+    void aFileHoldsTheChartAndItsDirectoryIsMade() throws Exception {
         Chart chart = lines(List.of());
-        Path file = folder.resolve("deep/chart.svg");
+        Path file = directory.resolve("deep/chart.svg");
 
         chart.write(file);
         chart.write(file);
@@ -103,8 +103,8 @@ class ChartTest {
 
     @Test
     void aChartHasAsManyLinesAsItHasColoursAndNoMore() {
-        assertThat(lines(series(LineChart.MOST_SOLID)).svg()).contains("line c7");
-        assertThatThrownBy(() -> lines(series(LineChart.MOST_SOLID + 1)))
+        assertThat(lines(series(LineChart.MAX_SOLID)).svg()).contains("line c7");
+        assertThatThrownBy(() -> lines(series(LineChart.MAX_SOLID + 1)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("at most 8");
     }
@@ -142,10 +142,10 @@ class ChartTest {
         Bars full = new Bars("reads", List.of(Reading.of(1), Reading.of(2)));
         Bars tooFew = new Bars("writes", List.of(Reading.of(1)));
 
-        assertThat(bars(Collections.nCopies(BarChart.MOST_BARS, full)).svg()).contains("c7");
+        assertThat(bars(Collections.nCopies(BarChart.MAX_BARS, full)).svg()).contains("c7");
         assertThatThrownBy(() -> bars(List.of(tooFew)))
                 .hasMessageContaining("'writes' for 2 groups");
-        assertThatThrownBy(() -> bars(Collections.nCopies(BarChart.MOST_BARS + 1, full)))
+        assertThatThrownBy(() -> bars(Collections.nCopies(BarChart.MAX_BARS + 1, full)))
                 .hasMessageContaining("at most 8");
     }
 

@@ -17,7 +17,7 @@ class GrowthCommandTest {
     private final CommandRunner command = new CommandRunner(GrowthCommand::new);
 
     @Test
-    void readsAndWritesArePricedWhileTheNumberOfSiblingsStaysAsItWasLoaded(@TempDir Path folder)
+    void readsAndWritesArePricedWhileTheNumberOfSiblingsStaysAsItWasLoaded(@TempDir Path directory)
             throws IOException {
         int status =
                 command.run(
@@ -27,18 +27,18 @@ class GrowthCommandTest {
                         "--seconds=0.3",
                         "--runs=2",
                         "--clients=4",
-                        "--output=" + folder);
+                        "--output=" + directory);
         assertThat(status).as(command.err()).isZero();
-        List<String> lines = Files.readAllLines(folder.resolve("growth.csv"));
+        List<String> lines = Files.readAllLines(directory.resolve("growth.csv"));
         assertThat(lines).hasSize(1 + 2 * Request.values().length);
         assertThat(figure(lines, "siblings,1", "bytes_read")).isEqualTo(100);
         // An object document: as many values, in base64, with what is said of each.
         double three = figure(lines, "siblings,3", "bytes_read");
         assertThat(three).isBetween(3 * 133.0, 3 * 133 + 600.0);
         assertThat(figure(lines, "siblings,3", "failures")).isZero();
-        assertThat(Files.readString(folder.resolve("growth.md")))
+        assertThat(Files.readString(directory.resolve("growth.md")))
                 .contains("| 3 | ", "read, R = 1", "write, W = 2");
-        assertThat(folder.resolve("growth-siblings.svg")).content().contains("write, W = 2");
+        assertThat(directory.resolve("growth-siblings.svg")).content().contains("write, W = 2");
     }
 
     @Test

@@ -96,7 +96,7 @@ class ResponseParserTest {
     }
 
     @Test
-    void whatIsNotHttpIsRefused() {
+    void whatIsNotHttpIsRejected() {
         assertThatThrownBy(() -> parse("SSH-2.0-OpenSSH\r\n"))
                 .isInstanceOf(MalformedResponse.class);
         assertThatThrownBy(() -> parse("HTTP/1.1 2x0 OK\r\n"))

@@ -50,7 +50,7 @@ class VariantTest {
     }
 
     @Test
-    void whatIsNotASettingIsRefusedByName() {
+    void whatIsNotASettingIsRejectedByName() {
         assertThatThrownBy(() -> BASE.compared(List.of("colour=red")))
                 .hasMessageContaining("'colour'");
         assertThatThrownBy(() -> BASE.compared(List.of("w"))).hasMessageContaining("'w'");

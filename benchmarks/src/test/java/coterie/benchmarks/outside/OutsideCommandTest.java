@@ -17,21 +17,22 @@ class OutsideCommandTest {
     private final CommandRunner command = new CommandRunner(OutsideCommand::new);
 
     @Test
-    void anOverloadIsMeasuredShownAndDrawn(@TempDir Path folder) throws IOException {
+    void anOverloadIsMeasuredShownAndDrawn(@TempDir Path directory) throws IOException {
         int status =
                 command.run(
                         "--launcher=" + String.join(",", QuickLauncher.words()),
                         "--tiny",
                         "--only=curve,overload",
-                        "--output=" + folder);
+                        "--output=" + directory);
         assertThat(status).as(command.err()).isZero();
         assertThat(command.out())
                 .contains("peak: ", "| closed loop, 64 clients | ", "| 100 % of the peak | ")
                 .contains("goodput while overloaded", "| second 1 | ");
-        assertThat(folder.resolve("outside-curve.svg")).isNotEmptyFile();
-        assertThat(folder.resolve("outside-overload-uniform.svg")).isNotEmptyFile();
-        assertThat(Files.readString(folder.resolve("outside.md"))).contains("(outside-curve.svg)");
-        List<String> lines = Files.readAllLines(folder.resolve("outside.csv"));
+        assertThat(directory.resolve("outside-curve.svg")).isNotEmptyFile();
+        assertThat(directory.resolve("outside-overload-uniform.svg")).isNotEmptyFile();
+        assertThat(Files.readString(directory.resolve("outside.md")))
+                .contains("(outside-curve.svg)");
+        List<String> lines = Files.readAllLines(directory.resolve("outside.csv"));
         int columns = lines.getFirst().split(",", -1).length;
         assertThat(lines)
                 .anyMatch(line -> line.startsWith("overload-zipfian,\"second 2\","))

@@ -25,16 +25,16 @@ class PeersCommandTest {
     }
 
     @Test
-    void whatIsInstalledIsComparedAndTheRestIsNamed(@TempDir Path folder) throws IOException {
+    void whatIsInstalledIsComparedAndTheRestIsNamed(@TempDir Path directory) throws IOException {
         int status =
                 run(
                         "--launcher=" + String.join(",", QuickLauncher.words()),
                         "--tiny",
-                        "--cassandra=" + folder.resolve("none"),
-                        "--output=" + folder);
+                        "--cassandra=" + directory.resolve("none"),
+                        "--output=" + directory);
 
         assertThat(status).as(said.toString()).isZero();
-        assertThat(Files.readString(folder.resolve("peers.md")))
+        assertThat(Files.readString(directory.resolve("peers.md")))
                 .contains(
                         "Cassandra: not installed (`mvn ",
                         "times the bare server",
@@ -42,7 +42,7 @@ class PeersCommandTest {
                         "| Coterie, strong keys | ")
                 .containsAnyOf("times etcd", "etcd: not installed")
                 .containsAnyOf("times Redis", "Redis: not installed");
-        assertThat(Files.readAllLines(folder.resolve("peers.csv")))
+        assertThat(Files.readAllLines(directory.resolve("peers.csv")))
                 .filteredOn(line -> line.startsWith("mixed,") || line.startsWith("strong-"))
                 .as("no request fails, and each read finds its value")
                 .isNotEmpty()
@@ -50,9 +50,9 @@ class PeersCommandTest {
     }
 
     @Test
-    void aStoreThatIsAskedForMustBeThere(@TempDir Path folder) {
-        assertThat(run("--only=cassandra", "--cassandra=" + folder.resolve("none"))).isOne();
-        assertThat(run("--only=cassandra", "--cassandra=" + folder)).isOne();
+    void aStoreThatIsAskedForMustBeThere(@TempDir Path directory) {
+        assertThat(run("--only=cassandra", "--cassandra=" + directory.resolve("none"))).isOne();
+        assertThat(run("--only=cassandra", "--cassandra=" + directory)).isOne();
         assertThat(run("--only=riak")).isEqualTo(2);
         assertThat(said.toString())
                 .contains("not installed", "has no jar of cassandra-all", "riak");

@@ -13,7 +13,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /**
- * A refusal or an absent value must never count as another store's success, however its bytes are
+ * A rejection or an absent value must never count as another store's success, however its bytes are
  * cut.
  */
 class ConversationsTest {

@@ -15,20 +15,20 @@ class ExchangeCostTest {
     private static final int MANY_KEYS = 20_000;
     private static final int VALUE_BYTES = 100;
 
-    /** A question for a root, and the answer with its 16 children. */
-    private static final long MOST_ROOT_BYTES = 400;
+    /** A request for a root, and the answer with its 16 children. */
+    private static final long MAX_ROOT_BYTES = 400;
 
     /** Three more levels of a tree, both lists of versions, and the object, there and back. */
-    private static final double MOST_BYTES_FOR_A_DIFFERENCE = 3_000;
+    private static final double MAX_BYTES_FOR_A_DIFFERENCE = 3_000;
 
     /**
      * What twice as many keys may add for each difference: neighbours under the same leaf, and
      * whatever chance has it that fewer paths to leaves are shared.
      */
-    private static final double MOST_BYTES_BY_DOUBLING = 250;
+    private static final double MAX_BYTES_BY_DOUBLING = 250;
 
     @Test
-    void equalReplicasCostOneQuestionForEachPartitionHoweverManyKeysTheyHold() {
+    void equalReplicasCostOneRequestForEachPartitionHoweverManyKeysTheyHold() {
         TwoReplicas replicas = new TwoReplicas(VALUE_BYTES);
         replicas.fill(FEW_KEYS);
         ExchangeCost few = replicas.round(0);
@@ -36,7 +36,7 @@ class ExchangeCostTest {
         ExchangeCost many = replicas.round(0);
 
         assertThat(few.messages()).isEqualTo(2L * TwoReplicas.PARTITIONS);
-        assertThat(few.bytes()).isLessThan(TwoReplicas.PARTITIONS * MOST_ROOT_BYTES);
+        assertThat(few.bytes()).isLessThan(TwoReplicas.PARTITIONS * MAX_ROOT_BYTES);
         assertThat(many.messages()).isEqualTo(few.messages());
         assertThat(many.bytes()).isEqualTo(few.bytes());
         assertThat(many.repaired()).isZero();
@@ -54,8 +54,8 @@ class ExchangeCostTest {
             double twice = perDifference(replicas, differing);
 
             assertThat(List.of(few, many, twice))
-                    .allMatch(bytes -> bytes < MOST_BYTES_FOR_A_DIFFERENCE);
-            assertThat(twice - many).isLessThan(MOST_BYTES_BY_DOUBLING);
+                    .allMatch(bytes -> bytes < MAX_BYTES_FOR_A_DIFFERENCE);
+            assertThat(twice - many).isLessThan(MAX_BYTES_BY_DOUBLING);
         }
     }
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 class ReportCommandTest {
-    @TempDir private Path folder;
+    @TempDir private Path directory;
     private final StringWriter err = new StringWriter();
 
     @Test
@@ -22,10 +22,10 @@ class ReportCommandTest {
         assertThat(report("--plan")).isZero();
 
         assertThat(err.toString())
-                .contains("8 parts at commit ", " in all, into " + folder)
-                .contains("./coterie bench growth --output=" + folder)
-                .contains("--output=" + folder + " --compare w=1 w=2 w=3");
-        assertThat(folder).isEmptyDirectory();
+                .contains("8 parts at commit ", " in all, into " + directory)
+                .contains("./coterie bench growth --output=" + directory)
+                .contains("--output=" + directory + " --compare w=1 w=2 w=3");
+        assertThat(directory).isEmptyDirectory();
     }
 
     @Test
@@ -38,7 +38,7 @@ class ReportCommandTest {
     }
 
     @Test
-    void aPartThatDoesNotExistIsRefused() {
+    void aPartThatDoesNotExistIsRejected() {
         assertThat(report("--only=price")).isEqualTo(2);
 
         assertThat(err.toString()).contains("--only 'price' is not one of [prices, staleness,");
@@ -60,7 +60,7 @@ class ReportCommandTest {
     private int report(String... options) {
         CommandLine command = new CommandLine(new ReportCommand()).setErr(new PrintWriter(err));
         String[] words = new String[options.length + 1];
-        words[0] = "--output=" + folder;
+        words[0] = "--output=" + directory;
         System.arraycopy(options, 0, words, 1, options.length);
         return command.execute(words);
     }

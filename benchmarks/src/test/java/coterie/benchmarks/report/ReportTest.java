@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ReportTest {
     private static final String COMMIT = "0123456789ab";
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
     private final StringWriter err = new StringWriter();
     private final List<List<String>> launched = new ArrayList<>();
     private final List<Chapter> chapters =
@@ -30,7 +30,7 @@ class ReportTest {
         List<String> failed = report.measure(chapters, chapters);
 
         assertThat(failed).isEmpty();
-        assertThat(launched).first().isEqualTo(List.of("bench", "prices", "--output=" + folder));
+        assertThat(launched).first().isEqualTo(List.of("bench", "prices", "--output=" + directory));
         assertThat(launched).hasSize(3);
         assertThat(page())
                 .contains(
@@ -119,7 +119,7 @@ class ReportTest {
     }
 
     private String page() throws IOException {
-        return Files.readString(folder.resolve("README.md"));
+        return Files.readString(directory.resolve("README.md"));
     }
 
     private static Chapter chapter(String name) {
@@ -136,7 +136,7 @@ class ReportTest {
     }
 
     private Report report(String commit, Report.Launcher launcher) {
-        return new Report(folder, commit, launcher, () -> 0, new PrintWriter(err));
+        return new Report(directory, commit, launcher, () -> 0, new PrintWriter(err));
     }
 
     /** As a benchmark would. */
@@ -144,7 +144,7 @@ class ReportTest {
         launched.add(arguments);
         String name = arguments.get(1);
         Files.writeString(
-                folder.resolve(name + ".md"),
+                directory.resolve(name + ".md"),
                 """
                 - command: %s
                 - commit: %s

@@ -11,18 +11,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class CommitTest {
-    @TempDir private Path folder;
+    @TempDir private Path dir;
 
     @Test
     void outsideOfGitNothingIsKnown() throws Exception {
-        assertThat(Commit.at(folder)).isEqualTo("unknown");
+        assertThat(Commit.at(dir)).isEqualTo("unknown");
     }
 
     @Test
     void whatABenchmarkWritesIntoTheDocumentationLeavesTheCommitClean() throws Exception {
-        Path sources = Files.createDirectories(folder.resolve("src"));
+        Path sources = Files.createDirectories(dir.resolve("src"));
         Path source = sources.resolve("A.java");
-        Path figures = Files.createDirectories(folder.resolve("docs")).resolve("prices.md");
+        Path figures = Files.createDirectories(dir.resolve("docs")).resolve("prices.md");
         Files.writeString(source, "a");
         Files.writeString(figures, "1");
         git("init", "-q");
@@ -41,7 +41,7 @@ class CommitTest {
     private void git(String... arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of("git"));
         command.addAll(List.of(arguments));
-        Process git = new ProcessBuilder(command).directory(folder.toFile()).inheritIO().start();
+        Process git = new ProcessBuilder(command).directory(dir.toFile()).inheritIO().start();
         assertThat(git.waitFor()).isZero();
     }
 }

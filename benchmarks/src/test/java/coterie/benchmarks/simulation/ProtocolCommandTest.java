@@ -31,7 +31,7 @@ class ProtocolCommandTest {
                     Objects.requireNonNull(System.getProperty("coterie.root")),
                     "docs/protocols.md");
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     private static String run(int status, String... words) {
         StringWriter said = new StringWriter();
@@ -47,8 +47,8 @@ class ProtocolCommandTest {
 
     @Test
     void allThatIsListedIsDrawnAndWritten() throws Exception {
-        Path svg = folder.resolve("a.svg");
-        Path json = folder.resolve("a.json");
+        Path svg = directory.resolve("a.svg");
+        Path json = directory.resolve("a.json");
         List<String> listed = run(0, "protocol", "--list").lines().toList();
         assertThat(listed).hasSize(9);
         for (String line : listed) {
@@ -126,7 +126,7 @@ class ProtocolCommandTest {
 
     @Test
     void aDashPrintsTheJson() throws IOException {
-        Path json = folder.resolve("a.json");
+        Path json = directory.resolve("a.json");
 
         assertThat(run(0, "protocol", "zab", "--output=-", "--output=" + json))
                 .isEqualTo(Files.readString(json));
@@ -150,9 +150,9 @@ class ProtocolCommandTest {
         assertThat(run(2, "protocol", "pbft")).contains("'pbft'", "raft, zab");
         assertThat(run(2, "protocol", "zab", "--scenario=figure-8"))
                 .contains("'figure-8'", "failed-leader");
-        assertThat(run(2, "protocol", "zab", "--output=" + folder.resolve("a.png")))
+        assertThat(run(2, "protocol", "zab", "--output=" + directory.resolve("a.png")))
                 .contains("a.png", ".svg or .json");
-        assertThat(run(2, "protocol", "zab", "--output=" + folder.resolve("no/a.svg")))
+        assertThat(run(2, "protocol", "zab", "--output=" + directory.resolve("no/a.svg")))
                 .contains("cannot write");
         assertThat(run(2, "simulate", "--seeds=1", "--log=zab")).contains("--log needs --changes");
     }
@@ -169,7 +169,7 @@ class ProtocolCommandTest {
                 .containsExactlyElementsOf(ProtocolCommand.scripts().keySet());
         for (MatchResult chart : charts) {
             Path shown = PAGE.resolveSibling(chart.group(3));
-            Path made = Boolean.getBoolean(Golden.REWRITE) ? shown : folder.resolve("a.svg");
+            Path made = Boolean.getBoolean(Golden.REWRITE) ? shown : directory.resolve("a.svg");
             run(0, "protocol", chart.group(1), "--scenario=" + chart.group(2), "--output=" + made);
 
             assertThat(shown)
@@ -181,7 +181,7 @@ class ProtocolCommandTest {
     @Test
     @Tag("ci")
     void theManualHasTheTablesThatTheCommandWrites() throws IOException {
-        Path copy = Files.writeString(folder.resolve("page.md"), "no marks");
+        Path copy = Files.writeString(directory.resolve("page.md"), "no marks");
         assertThat(run(2, "bench", "protocols", "--into=" + copy)).contains("lacks the lines");
         Files.writeString(copy, Files.readString(PAGE).replace("| raft | 3 |", "stale"));
 

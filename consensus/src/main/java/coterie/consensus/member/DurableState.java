@@ -83,9 +83,9 @@ public record DurableState(
             }
             case Persist.Snapshotted(Snapshot newer, LogSlot keptFrom) ->
                     holding(newer, entries.tailMap(keptFrom));
-            case Persist.Noted(NodeId founder, long met) -> {
+            case Persist.Noted(NodeId initialMember, long met) -> {
                 SortedMap<NodeId, Long> more = new TreeMap<>(notes);
-                more.put(founder, met);
+                more.put(initialMember, met);
                 yield enrolling(enrolled, more);
             }
             case Persist.Enrolled() -> enrolling(true, notes);

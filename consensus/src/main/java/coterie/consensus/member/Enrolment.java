@@ -59,18 +59,18 @@ public final class Enrolment {
     }
 
     /** How many of the others must have met a founder under no other incarnation. */
-    public static int needed(int founders) {
-        return (3 * (founders - 1) + 3) / 4;
+    public static int needed(int initialMembers) {
+        return (3 * (initialMembers - 1) + 3) / 4;
     }
 
     /** Under which incarnation another founder spoke last; {@link Voters#UNKNOWN} if it did not. */
-    public long incarnationOf(NodeId founder) {
-        return heard.getOrDefault(founder, notes.getOrDefault(founder, Voters.UNKNOWN));
+    public long incarnationOf(NodeId initialMember) {
+        return heard.getOrDefault(initialMember, notes.getOrDefault(initialMember, Voters.UNKNOWN));
     }
 
     /** Whether this node is a voter of the next slot, and its acceptor the one that counts. */
     public boolean mayVote() {
-        return isFounding() ? enrolled : log.voters().admits(self, state.incarnation());
+        return isBootstrapping() ? enrolled : log.voters().admits(self, state.incarnation());
     }
 
     /** Whether this is the one incarnation of a founder that was let in. */
@@ -82,63 +82,63 @@ public final class Enrolment {
      * The only incarnation of a founder that can ever be let in, where that takes this node's note;
      * else {@link Voters#UNKNOWN}.
      */
-    public long onlyIncarnationOf(NodeId founder) {
-        int founders = log.voters().size();
-        return isFounding() && enrolled && needed(founders) == founders - 1
-                ? notes.getOrDefault(founder, Voters.UNKNOWN)
+    public long onlyIncarnationOf(NodeId initialMember) {
+        int initialMembers = log.voters().size();
+        return isBootstrapping() && enrolled && needed(initialMembers) == initialMembers - 1
+                ? notes.getOrDefault(initialMember, Voters.UNKNOWN)
                 : Voters.UNKNOWN;
     }
 
-    private boolean isFounding() {
-        return log.voters().contains(self) && log.voters().isFounding();
+    private boolean isBootstrapping() {
+        return log.voters().contains(self) && log.voters().isBootstrapping();
     }
 
     /** Asks those that have not answered yet. */
     void tick(Turn turn) {
-        if (!enrolled && isFounding() && turn.nowNanos() - askAgainNanos >= 0) {
+        if (!enrolled && isBootstrapping() && turn.nowNanos() - askAgainNanos >= 0) {
             askAgainNanos = turn.nowNanos() + settings.retryNanos();
             letIn(turn);
-            for (NodeId founder : log.voters().nodes()) {
-                if (!enrolled && !founder.equals(self) && !known.contains(founder)) {
-                    turn.send(founder, new Enrol(state.generation(), state.incarnation()));
+            for (NodeId initialMember : log.voters().nodes()) {
+                if (!enrolled && !initialMember.equals(self) && !known.contains(initialMember)) {
+                    turn.send(initialMember, new Enrol(state.generation(), state.incarnation()));
                 }
             }
         }
     }
 
     /** Another founder asks. */
-    void asked(NodeId founder, Enrol question, Turn turn) {
-        if (!isFounding() || !log.voters().contains(founder)) {
+    void asked(NodeId initialMember, Enrol request, Turn turn) {
+        if (!isBootstrapping() || !log.voters().contains(initialMember)) {
             turn.mark(LogEvent.NOT_A_VOTER);
             return;
         }
-        meet(founder, question.incarnation(), turn);
+        meet(initialMember, request.incarnation(), turn);
         turn.send(
-                founder,
+                initialMember,
                 new Enrolled(
                         state.generation(),
-                        notes.getOrDefault(founder, Voters.UNKNOWN),
+                        notes.getOrDefault(initialMember, Voters.UNKNOWN),
                         state.incarnation()));
     }
 
     /** Another founder answers. */
-    void answered(NodeId founder, Enrolled answer, Turn turn) {
-        if (!isFounding() || !log.voters().contains(founder)) {
+    void answered(NodeId initialMember, Enrolled answer, Turn turn) {
+        if (!isBootstrapping() || !log.voters().contains(initialMember)) {
             turn.mark(LogEvent.STALE_ANSWER);
             return;
         }
-        meet(founder, answer.own(), turn);
+        meet(initialMember, answer.own(), turn);
         if (answer.incarnation() == state.incarnation()) {
-            known.add(founder);
+            known.add(initialMember);
             letIn(turn);
         }
     }
 
-    private void meet(NodeId founder, long incarnation, Turn turn) {
-        heard.put(founder, incarnation);
-        Long met = notes.putIfAbsent(founder, incarnation);
+    private void meet(NodeId initialMember, long incarnation, Turn turn) {
+        heard.put(initialMember, incarnation);
+        Long met = notes.putIfAbsent(initialMember, incarnation);
         if (met == null) {
-            turn.persist(new Persist.Noted(founder, incarnation));
+            turn.persist(new Persist.Noted(initialMember, incarnation));
         } else if (met != incarnation) {
             turn.mark(LogEvent.ENROLMENT_REFUSED);
         }

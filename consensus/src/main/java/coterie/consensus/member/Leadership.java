@@ -28,7 +28,7 @@ public final class Leadership {
         this.dueNanos = nowNanos + untilHeard + random.nextLong(settings.silenceNanos());
     }
 
-    /** A leader spoke, in a ballot that was not refused. */
+    /** A leader spoke, in a ballot that was not rejected. */
     public void heard(NodeId node, long nowNanos) {
         leader = node;
         heardNanos = nowNanos;

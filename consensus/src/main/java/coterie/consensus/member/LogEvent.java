@@ -4,7 +4,7 @@ package coterie.consensus.member;
 public enum LogEvent {
     /** A message of another generation was not listened to. */
     OTHER_GENERATION,
-    /** A question or an answer came from a node that is no voter. */
+    /** A request or an answer came from a node that is no voter. */
     NOT_A_VOTER,
     /** A vote came from an acceptor that has not been admitted. */
     UNADMITTED_VOTE,
@@ -12,13 +12,13 @@ public enum LogEvent {
     FORGED_BALLOT,
     /** An answer was about a slot that this node has not come to. */
     IMPOSSIBLE_SLOT,
-    /** An answer came to a question that is over: late, or a second time. */
+    /** An answer came to a request that is over: late, or a second time. */
     STALE_ANSWER,
     /** Somebody proposed in the name of another. */
     FORGED_PROPOSAL,
     /** A proposal was turned away: too many are waiting. */
     PROPOSALS_FULL,
-    /** A lower ballot was refused. */
+    /** A lower ballot was rejected. */
     BALLOT_REFUSED,
     /** This node was told of a higher ballot, and gave its own up. */
     STEPPED_DOWN,
@@ -30,7 +30,7 @@ public enum LogEvent {
     ELECTED,
     /** A new proposer found an entry accepted that may have been chosen, and proposed it again. */
     ENTRY_ADOPTED,
-    /** The voters changed, or the log grew, and a proposer had to ask for promises anew. */
+    /** The voters changed, or the log grew, and a proposer had to ask for promises again. */
     PREPARED_ANEW,
     /** An entry was chosen that has no effect: a second time, too late, or on other voters. */
     ENTRY_VOID,

@@ -108,11 +108,11 @@ public final class LogNode implements ReplicatedLog {
             turn.mark(LogEvent.GENERATION_ADOPTED);
             incarnation = DurableState.newIncarnation(random);
         }
-        beginAnew(install.snapshot(), turn);
+        restart(install.snapshot(), turn);
         participant.learner().catchUp(from, turn);
     }
 
-    private void beginAnew(Snapshot known, Turn turn) {
+    private void restart(Snapshot known, Turn turn) {
         DurableState state = DurableState.fresh(known, incarnation);
         participant.proposals().giveUp(turn);
         participant =
@@ -136,7 +136,7 @@ public final class LogNode implements ReplicatedLog {
         if (isForgetful && voters().size() > 1) {
             isForgetful = false;
             incarnation = DurableState.newIncarnation(random);
-            beginAnew(snapshot(), turn);
+            restart(snapshot(), turn);
         }
         return turn.effects();
     }

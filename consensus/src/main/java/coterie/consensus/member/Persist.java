@@ -27,7 +27,7 @@ public sealed interface Persist extends LogState.Write {
     record Snapshotted(Snapshot snapshot, LogSlot keptFrom) implements Persist {}
 
     /** Records the incarnation under which an initial member was seen. */
-    record Noted(NodeId founder, long incarnation) implements Persist {}
+    record Noted(NodeId initialMember, long incarnation) implements Persist {}
 
     /** Records that this initial member may vote. */
     record Enrolled() implements Persist {}

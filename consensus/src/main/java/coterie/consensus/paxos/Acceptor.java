@@ -67,9 +67,9 @@ final class Acceptor {
     }
 
     /** Phase 1. */
-    void prepare(NodeId proposer, Prepare question, Turn turn) {
-        if (allows(question.ballot(), proposer, turn)) {
-            promise(question.ballot(), turn);
+    void prepare(NodeId proposer, Prepare request, Turn turn) {
+        if (allows(request.ballot(), proposer, turn)) {
+            promise(request.ballot(), turn);
             turn.send(
                     proposer,
                     new Promise(generation, log.next(), promised, incarnation, accepted()));
@@ -89,9 +89,9 @@ final class Acceptor {
      *
      * @throws IllegalStateException where a ballot is used for two entries: the proposer is broken
      */
-    void accept(NodeId proposer, Accept question, Turn turn) {
-        if (allows(question.ballot(), proposer, turn)) {
-            Vote vote = new Vote(log.next(), question.ballot(), question.entry());
+    void accept(NodeId proposer, Accept request, Turn turn) {
+        if (allows(request.ballot(), proposer, turn)) {
+            Vote vote = new Vote(log.next(), request.ballot(), request.entry());
             Vote before = accepted();
             if (before != null && before.ballot().equals(vote.ballot()) && !before.equals(vote)) {
                 throw new IllegalStateException(
@@ -107,16 +107,16 @@ final class Acceptor {
     }
 
     /** Says that it has promised nothing higher. */
-    void confirm(NodeId proposer, Confirm question, Turn turn) {
-        if (allows(question.ballot(), proposer, turn)) {
+    void confirm(NodeId proposer, Confirm request, Turn turn) {
+        if (allows(request.ballot(), proposer, turn)) {
             turn.send(
                     proposer,
                     new Confirmed(
                             generation,
                             log.next(),
-                            question.ballot(),
+                            request.ballot(),
                             incarnation,
-                            question.round()));
+                            request.round()));
         }
     }
 

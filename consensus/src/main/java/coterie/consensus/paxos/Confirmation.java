@@ -47,7 +47,7 @@ final class Confirmation {
         return !wanted;
     }
 
-    /** Begins a round, and gives up one under way: an answer to it counts no more. */
+    /** Begins a round, and gives up one in progress: an answer to it counts no more. */
     void begin(Voters voters, long nowNanos) {
         // Random, so that an answer to an earlier life of this node does not pass for one to this.
         round = random.nextLong();
@@ -56,12 +56,12 @@ final class Confirmation {
         wanted = false;
     }
 
-    /** The round under way, or the last one. */
+    /** The round in progress, or the last one. */
     long round() {
         return round;
     }
 
-    /** Whether a further round was asked for while this one was under way. */
+    /** Whether a further round was asked for while this one was in progress. */
     boolean isWanted() {
         return wanted;
     }

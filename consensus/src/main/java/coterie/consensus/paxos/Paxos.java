@@ -68,7 +68,7 @@ public final class Paxos implements Voter {
     @Override
     public void receive(NodeId from, LogMessage message, Turn turn) {
         switch ((PaxosMessage) message) {
-            case Question question -> asked(from, question, turn);
+            case Question request -> asked(from, request, turn);
             case Answer answer -> answered(from, answer, turn);
             case Chosen chosen -> {
                 if (chosen.ballot().node().equals(from)) {
@@ -80,42 +80,42 @@ public final class Paxos implements Voter {
         }
     }
 
-    private void asked(NodeId from, Question question, Turn turn) {
-        if (!question.ballot().node().equals(from)) {
+    private void asked(NodeId from, Question request, Turn turn) {
+        if (!request.ballot().node().equals(from)) {
             turn.mark(LogEvent.FORGED_BALLOT);
-        } else if (log.next().isBefore(question.slot())) {
+        } else if (log.next().isBefore(request.slot())) {
             seat.learner().catchUp(from, turn);
-        } else if (question.slot().isBefore(log.next())) {
+        } else if (request.slot().isBefore(log.next())) {
             seat.learner()
                     .teach(
                             from,
-                            question.slot(),
+                            request.slot(),
                             isLeading() ? self : seat.leadership().leader(turn.nowNanos()),
                             turn);
         } else if (!log.voters().contains(from) || !log.voters().contains(self)) {
             turn.mark(LogEvent.NOT_A_VOTER);
         } else if (seat.enrolment().mayVote()) {
-            vote(from, question, turn);
-        } else if (!log.voters().isFounding()) {
+            vote(from, request, turn);
+        } else if (!log.voters().isBootstrapping()) {
             turn.send(
                     from,
                     new Unadmitted(
                             seat.generation(),
-                            question.slot(),
-                            question.ballot(),
+                            request.slot(),
+                            request.ballot(),
                             seat.incarnation()));
         }
     }
 
-    private void vote(NodeId from, Question question, Turn turn) {
-        if (!from.equals(self) && !question.ballot().isBelow(acceptor.promised())) {
-            if (question instanceof Prepare) {
+    private void vote(NodeId from, Question request, Turn turn) {
+        if (!from.equals(self) && !request.ballot().isBelow(acceptor.promised())) {
+            if (request instanceof Prepare) {
                 seat.leadership().postpone(turn.nowNanos());
             } else {
                 seat.leadership().heard(from, turn.nowNanos());
             }
         }
-        switch (question) {
+        switch (request) {
             case Prepare prepare -> acceptor.prepare(from, prepare, turn);
             case Accept accept -> acceptor.accept(from, accept, turn);
             case Confirm confirm -> acceptor.confirm(from, confirm, turn);
@@ -139,7 +139,7 @@ public final class Paxos implements Voter {
         }
     }
 
-    /** What a ballot has come to is worth knowing whichever slot the question was about. */
+    /** What a ballot has come to is worth knowing whichever slot the request was about. */
     private static boolean isOfOneSlot(Answer answer) {
         return switch (answer) {
             case Promise _, Accepted _, Unadmitted _ -> true;
@@ -152,7 +152,7 @@ public final class Paxos implements Voter {
             case Promise promise -> proposer.promised(from, promise, turn);
             case Accepted accepted -> proposer.accepted(from, accepted, turn);
             case Confirmed confirmed -> proposer.confirmed(from, confirmed, turn);
-            case Refuse refuse -> proposer.refused(refuse, turn);
+            case Refuse reject -> proposer.rejected(reject, turn);
             case Unadmitted unadmitted -> proposer.unadmitted(from, unadmitted, turn);
         }
     }

@@ -30,10 +30,10 @@ public sealed interface PaxosMessage extends LogMessage {
 
     /** A voter's response to a proposer. */
     sealed interface Answer extends PaxosMessage {
-        /** That of the question. */
+        /** That of the request. */
         LogSlot slot();
 
-        /** That of the question. */
+        /** That of the request. */
         Ballot ballot();
     }
 

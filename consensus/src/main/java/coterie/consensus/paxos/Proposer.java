@@ -179,21 +179,21 @@ final class Proposer {
         if (highest != null) {
             turn.mark(LogEvent.ENTRY_ADOPTED);
             propose(highest.entry(), turn);
-        } else if (log.voters().isFounding()) {
-            propose(admittingFounders(), turn);
+        } else if (log.voters().isBootstrapping()) {
+            propose(admittingInitialMembers(), turn);
         }
     }
 
     /** The entry of slot 1: under which incarnations the founders' votes count from now on. */
-    private Entry admittingFounders() {
-        Voters founders = log.voters();
-        Voters admitted = founders;
-        for (NodeId founder : founders.nodes()) {
-            long promised = answers.answered().getOrDefault(founder, Voters.UNKNOWN);
-            long met = enrolment.incarnationOf(founder);
-            admitted = admitted.with(founder, promised == Voters.UNKNOWN ? met : promised);
+    private Entry admittingInitialMembers() {
+        Voters initialMembers = log.voters();
+        Voters admitted = initialMembers;
+        for (NodeId initialMember : initialMembers.nodes()) {
+            long promised = answers.answered().getOrDefault(initialMember, Voters.UNKNOWN);
+            long met = enrolment.incarnationOf(initialMember);
+            admitted = admitted.with(initialMember, promised == Voters.UNKNOWN ? met : promised);
         }
-        return new Entry.ChangeVoters(seat.nextId(), founders, admitted);
+        return new Entry.ChangeVoters(seat.nextId(), initialMembers, admitted);
     }
 
     /** Phase 2. */
@@ -238,7 +238,7 @@ final class Proposer {
         return !answer.ballot().equals(ballot) || !answer.slot().equals(slot);
     }
 
-    void refused(Refuse answer, Turn turn) {
+    void rejected(Refuse answer, Turn turn) {
         highestSeen = Ballot.max(highestSeen, answer.promised());
         if (phase == Phase.FOLLOWING || !answer.ballot().equals(ballot)) {
             turn.mark(LogEvent.STALE_ANSWER);

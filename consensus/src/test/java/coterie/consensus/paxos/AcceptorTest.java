@@ -43,13 +43,13 @@ class AcceptorTest {
     }
 
     @Test
-    void refusesWhatIsBelowItsPromise() {
+    void rejectsWhatIsBelowItsPromise() {
         solo.hear(N3, new Prepare(G, S, HIGH))
                 .hear(N2, new Prepare(G, S, LOW))
                 .hear(N2, new Accept(G, S, LOW, X));
 
-        Refuse refusal = new Refuse(G, S, LOW, HIGH);
-        assertThat(solo.sentTo(N2)).containsExactly(refusal, refusal);
+        Refuse rejection = new Refuse(G, S, LOW, HIGH);
+        assertThat(solo.sentTo(N2)).containsExactly(rejection, rejection);
         assertThat(AcceptorState.of(solo.disk).accepted()).isNull();
     }
 
@@ -63,11 +63,11 @@ class AcceptorTest {
     }
 
     @Test
-    void answersAQuestionThatComesTwiceTheSameAndStoresNothingMore() {
-        Accept question = new Accept(G, S, LOW, X);
-        solo.act(solo.node.receive(N2, question, 0));
+    void answersARequestThatComesTwiceTheSameAndStoresNothingMore() {
+        Accept request = new Accept(G, S, LOW, X);
+        solo.act(solo.node.receive(N2, request, 0));
 
-        Effects again = solo.node.receive(N2, question, 0);
+        Effects again = solo.node.receive(N2, request, 0);
 
         assertThat(again.persist()).isEmpty();
         assertThat(again.then().sends())

@@ -22,21 +22,23 @@ class EnrolmentTest {
     private static final long EARLIER = 0x10;
 
     @Test
-    void aFounderVotesOnlyOnceEnoughOthersKnowIt() {
-        Solo founder = new Solo(Solo.founding(OWN));
-        Prepare question = new Prepare(G, LogSlot.FIRST, new Ballot(1, N2));
+    void aInitialMemberVotesOnlyOnceEnoughOthersKnowIt() {
+        Solo initialMember = new Solo(Solo.initial(OWN));
+        Prepare request = new Prepare(G, LogSlot.FIRST, new Ballot(1, N2));
 
-        founder.hear(N2, question).hear(N2, new Enrolled(G, OWN, OTHER)).hear(N2, question);
-        assertThat(founder.sentTo(N2)).isEmpty();
+        initialMember.hear(N2, request).hear(N2, new Enrolled(G, OWN, OTHER)).hear(N2, request);
+        assertThat(initialMember.sentTo(N2)).isEmpty();
 
-        founder.hear(N3, new Enrolled(G, OWN, OTHER)).hear(N2, question);
-        assertThat(founder.sentTo(N2)).singleElement().isInstanceOf(PaxosMessage.Promise.class);
-        assertThat(founder.disk.enrolled()).isTrue();
+        initialMember.hear(N3, new Enrolled(G, OWN, OTHER)).hear(N2, request);
+        assertThat(initialMember.sentTo(N2))
+                .singleElement()
+                .isInstanceOf(PaxosMessage.Promise.class);
+        assertThat(initialMember.disk.enrolled()).isTrue();
     }
 
     @Test
-    void aFounderThatLostItsDiskIsNotLetIn() {
-        Solo wiped = new Solo(Solo.founding(OWN));
+    void aInitialMemberThatLostItsDiskIsNotLetIn() {
+        Solo wiped = new Solo(Solo.initial(OWN));
 
         wiped.hear(N2, new Enrolled(G, EARLIER, OTHER)).hear(N3, new Enrolled(G, OWN, OTHER));
         wiped.pass(60_000);
@@ -47,10 +49,10 @@ class EnrolmentTest {
 
     @Test
     void theFirstIncarnationMetIsNotedOnDiskAndToldEverAfter() {
-        Solo founder = new Solo(Solo.founding(OWN));
-        founder.hear(N2, new Enrol(G, EARLIER));
+        Solo initialMember = new Solo(Solo.initial(OWN));
+        initialMember.hear(N2, new Enrol(G, EARLIER));
 
-        Solo restarted = new Solo(founder.disk);
+        Solo restarted = new Solo(initialMember.disk);
         restarted.hear(N2, new Enrol(G, EARLIER + 1));
 
         assertThat(restarted.sentTo(N2)).containsExactly(new Enrolled(G, EARLIER, OWN));
@@ -59,12 +61,12 @@ class EnrolmentTest {
 
     @Test
     void noMajorityIsLeftThatKeptItsDisksWhereTwoIncarnationsAreLetIn() {
-        for (int founders = 1; founders <= Voters.MAX; founders++) {
-            int needed = Enrolment.needed(founders);
-            int inBothSets = Math.max(0, 2 * needed - (founders - 1));
+        for (int initialMembers = 1; initialMembers <= Voters.MAX; initialMembers++) {
+            int needed = Enrolment.needed(initialMembers);
+            int inBothSets = Math.max(0, 2 * needed - (initialMembers - 1));
 
-            assertThat(needed).isLessThanOrEqualTo(founders - 1);
-            assertThat(1 + inBothSets).isGreaterThan((founders - 1) / 2);
+            assertThat(needed).isLessThanOrEqualTo(initialMembers - 1);
+            assertThat(1 + inBothSets).isGreaterThan((initialMembers - 1) / 2);
         }
     }
 }

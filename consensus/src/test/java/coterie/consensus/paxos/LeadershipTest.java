@@ -50,7 +50,7 @@ class LeadershipTest {
 
     private static Solo of(Voters voters) {
         return new Solo(
-                DurableState.fresh(Snapshot.founding(voters, Bytes.EMPTY), Solo.INCARNATION));
+                DurableState.fresh(Snapshot.initial(voters, Bytes.EMPTY), Solo.INCARNATION));
     }
 
     private static LogMessage leads(NodeId leader) {

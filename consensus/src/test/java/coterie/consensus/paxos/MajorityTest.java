@@ -66,7 +66,7 @@ class MajorityTest {
     }
 
     @Test
-    void anEighthVoterIsRefused() {
+    void anEighthVoterIsRejected() {
         assertThat(voters(Voters.MAX).size()).isEqualTo(7);
         assertThatThrownBy(() -> voters(Voters.MAX + 1))
                 .isInstanceOf(IllegalArgumentException.class)

@@ -62,7 +62,7 @@ class PaxosNodeTest {
     }
 
     @Test
-    void questionsOfThoseWhoDoNotVoteAreDropped() {
+    void requestsOfThoseWhoDoNotVoteAreDropped() {
         Ballot theirs = new Ballot(9, STRANGER);
 
         dropsAndCounts(LogEvent.NOT_A_VOTER, STRANGER, new Prepare(G, S, theirs));
@@ -118,7 +118,7 @@ class PaxosNodeTest {
                         .voters()
                         .with(new NodeId("n4"), 4)
                         .with(new NodeId("n5"), 5);
-        Solo node = new Solo(DurableState.fresh(Snapshot.founding(five, Bytes.EMPTY), INCARNATION));
+        Solo node = new Solo(DurableState.fresh(Snapshot.initial(five, Bytes.EMPTY), INCARNATION));
         node.pass(3_000);
         Ballot mine = node.ballot();
 
@@ -234,12 +234,12 @@ class PaxosNodeTest {
                         .orElseThrow();
     }
 
-    private static Confirmed confirmed(Confirm question) {
-        return confirmed(question, OTHER);
+    private static Confirmed confirmed(Confirm request) {
+        return confirmed(request, OTHER);
     }
 
-    private static Confirmed confirmed(Confirm question, long incarnation) {
-        return new Confirmed(G, question.slot(), question.ballot(), incarnation, question.round());
+    private static Confirmed confirmed(Confirm request, long incarnation) {
+        return new Confirmed(G, request.slot(), request.ballot(), incarnation, request.round());
     }
 
     @Test
@@ -287,7 +287,7 @@ class PaxosNodeTest {
     }
 
     @Test
-    void proposalsBeyondTheLimitAreRefused() {
+    void proposalsBeyondTheLimitAreRejected() {
         List<ProposalId> ids = new ArrayList<>();
         for (int i = 0; i <= LogSettings.DEFAULT.pendingProposals(); i++) {
             Entry entry = new Entry.Command(solo.node.nextId(), Bytes.EMPTY);

@@ -118,7 +118,7 @@ class RecoveryTest {
     }
 
     @Test
-    void refusesVotersThatAreNoSurvivorsAndLogsThatDisagree() {
+    void rejectsVotersThatAreNoSurvivorsAndLogsThatDisagree() {
         DurableState other = EMPTY.with(new Persist.Chosen(new LogSlot(1), Y));
 
         assertThatThrownBy(() ->

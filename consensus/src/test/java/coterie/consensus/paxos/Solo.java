@@ -59,13 +59,13 @@ final class Solo implements StateMachine {
     /** Three voters that have all been admitted; slot 1 is next. */
     static DurableState voting() {
         Voters voters = Voters.NOBODY.with(N1, INCARNATION).with(N2, OTHER).with(N3, OTHER + 1);
-        return DurableState.fresh(Snapshot.founding(voters, Bytes.EMPTY), INCARNATION);
+        return DurableState.fresh(Snapshot.initial(voters, Bytes.EMPTY), INCARNATION);
     }
 
     /** Three founders of whom nobody has met another. */
-    static DurableState founding(long incarnation) {
+    static DurableState initial(long incarnation) {
         return DurableState.fresh(
-                Snapshot.founding(Voters.founding(List.of(N1, N2, N3)), Bytes.EMPTY), incarnation);
+                Snapshot.initial(Voters.initial(List.of(N1, N2, N3)), Bytes.EMPTY), incarnation);
     }
 
     static Entry.Command command(NodeId proposer, long number, String text) {

@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 /** Parses the query parameters of {@code /v1/advice}. */
 final class AdviceQuery {
 
-    private static final Duration MOST_AFTER = Duration.ofMinutes(1);
+    private static final Duration MAX_AFTER = Duration.ofMinutes(1);
     private static final Pattern DECIMAL = Pattern.compile("[0-9]{1,3}(\\.[0-9]{1,9})?");
 
     private AdviceQuery() {}
@@ -38,7 +38,7 @@ final class AdviceQuery {
     private static long afterMillis(String text) {
         try {
             Duration after = Quantities.time(text);
-            if (after.compareTo(MOST_AFTER) > 0) {
+            if (after.compareTo(MAX_AFTER) > 0) {
                 throw new IllegalArgumentException("is above 60s");
             }
             return after.toMillis();

@@ -35,9 +35,9 @@ public final class ChangeProgress {
     /** A ring change in progress, and the known progress of its current step. */
     private record UnderWay(Membership membership, Undertaking change, StepProgress step) {}
 
-    /** What is under way, how far it is, and for whom it waits; or null. */
+    /** What is in progress, how far it is, and for whom it waits; or null. */
     ChangeDocument.@Nullable InProgress change() {
-        UnderWay now = underWay();
+        UnderWay now = inProgress();
         if (now == null) {
             return null;
         }
@@ -51,7 +51,7 @@ public final class ChangeProgress {
     }
 
     /** As far as the one that leads has told; it does not go back within a step. */
-    private synchronized @Nullable UnderWay underWay() {
+    private synchronized @Nullable UnderWay inProgress() {
         Membership membership = cluster.agreed().membership();
         Undertaking change = membership.undertaking();
         if (change == null) {
@@ -83,9 +83,9 @@ public final class ChangeProgress {
         return silent;
     }
 
-    /** Something of the step that is under way, or 0 where none is. */
+    /** Something of the step that is in progress, or 0 where none is. */
     private int ofStep(ToIntFunction<StepProgress> number) {
-        UnderWay now = underWay();
+        UnderWay now = inProgress();
         return now == null ? 0 : number.applyAsInt(now.step());
     }
 

@@ -45,8 +45,8 @@ public record ClusterRoutes(
     public void status(HttpExchange exchange) {
         Ring ring = cluster.ring();
         ClusterId own = cluster.agreed().id();
-        AgreementView agreement = changes.agreement();
-        NodeId leader = agreement.leader();
+        AgreementView metadataLog = changes.metadataLog();
+        NodeId leader = metadataLog.leader();
         Membership membership = cluster.agreed().membership();
         ClusterDocument document =
                 new ClusterDocument(
@@ -54,7 +54,7 @@ public record ClusterRoutes(
                         ring.epoch().value(),
                         ring.partitioner().partitions(),
                         leader == null ? null : leader.value(),
-                        members(ring, membership, agreement),
+                        members(ring, membership, metadataLog),
                         progress.change(),
                         names(membership.dropping().keySet()),
                         progress.transfers());
@@ -63,7 +63,7 @@ public record ClusterRoutes(
 
     /** All of them, those that come or go among them. */
     private List<ClusterDocument.Member> members(
-            Ring ring, Membership membership, AgreementView agreement) {
+            Ring ring, Membership membership, AgreementView metadataLog) {
         Map<NodeId, Integer> owned = new TreeMap<>();
         ring.owners().forEach(owner -> owned.merge(owner, 1, Integer::sum));
         List<ClusterDocument.Member> members = new ArrayList<>();
@@ -79,7 +79,7 @@ public record ClusterRoutes(
                                     member == null ? null : zone(member),
                                     member == null ? null : member.weight(),
                                     Json.label(state),
-                                    agreement.voters().contains(id),
+                                    metadataLog.voters().contains(id),
                                     id.equals(cluster.self()) || cluster.isReachable(id),
                                     owned.getOrDefault(id, 0)));
                 });

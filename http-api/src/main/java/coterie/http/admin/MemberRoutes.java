@@ -100,7 +100,7 @@ public final class MemberRoutes {
                 exchange,
                 target,
                 (id, body, force) -> {
-                    refuseBody(body, "leave");
+                    rejectBody(body, "leave");
                     return new RingChange.Leave(id, force);
                 });
     }
@@ -111,8 +111,8 @@ public final class MemberRoutes {
                 exchange,
                 target,
                 (id, body, force) -> {
-                    refuseBody(body, "remove");
-                    refuseLiving(id, force);
+                    rejectBody(body, "remove");
+                    rejectLiving(id, force);
                     return new RingChange.Remove(id, force);
                 });
     }
@@ -181,14 +181,14 @@ public final class MemberRoutes {
                 : begun.change();
     }
 
-    /** Undoes the change under way. */
+    /** Undoes the change in progress. */
     public void cancel(HttpExchange exchange, RequestTarget target) {
         Manner manner = Manner.of(exchange, target, Set.of("dryRun"));
         BodyReader.read(
                 exchange,
                 MAX_BODY_BYTES,
                 body -> {
-                    refuseBody(body, "cancel");
+                    rejectBody(body, "cancel");
                     AgreedState before = cluster.agreed();
                     carryOut(
                             exchange,
@@ -217,7 +217,7 @@ public final class MemberRoutes {
                 exchange,
                 MAX_BODY_BYTES,
                 body -> {
-                    refuseBody(body, "accept-loss");
+                    rejectBody(body, "accept-loss");
                     proposals.propose(exchange, accept, timeoutNanos, "every key", agreed);
                 });
     }
@@ -236,7 +236,7 @@ public final class MemberRoutes {
                 exchange,
                 MAX_BODY_BYTES,
                 body -> {
-                    refuseBody(body, "trust");
+                    rejectBody(body, "trust");
                     List<String> awaited =
                             cluster.awaitedMembers().stream().map(NodeId::value).toList();
                     cluster.trustDirectory();
@@ -322,7 +322,7 @@ public final class MemberRoutes {
         plan.make(applied.state(), document -> exchange.json(200, document));
     }
 
-    private static void refuseBody(byte[] body, String action) {
+    private static void rejectBody(byte[] body, String action) {
         if (body.length > 0 && !Json.object(body).isEmpty()) {
             throw RequestRefused.badRequest(
                     "the body has "
@@ -334,7 +334,7 @@ public final class MemberRoutes {
     }
 
     /** A living member would go on serving what was taken from it, until it heard. */
-    private void refuseLiving(NodeId id, boolean force) {
+    private void rejectLiving(NodeId id, boolean force) {
         boolean lives = id.equals(cluster.self()) || cluster.isReachable(id);
         if (lives && !force && cluster.agreed().membership().member(id) != null) {
             throw new RequestRefused(

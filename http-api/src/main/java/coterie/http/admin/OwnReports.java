@@ -43,7 +43,7 @@ public record OwnReports(
             new MemberReports.Topic<>("samples", Sample[].class);
 
     /** Of each kind, so that a report stays within its limit. */
-    static final int MOST_BUCKETS = 2_000;
+    static final int MAX_BUCKETS = 2_000;
 
     /** The buckets in which a node has keys. */
     record BucketNames(List<String> ordinary, List<String> strong, boolean complete) {}
@@ -65,9 +65,9 @@ public record OwnReports(
     private BucketNames buckets() throws IOException {
         BackupSource.Buckets all = backups.buckets();
         return new BucketNames(
-                all.ordinary().stream().limit(MOST_BUCKETS).toList(),
-                all.strong().stream().limit(MOST_BUCKETS).toList(),
-                Math.max(all.ordinary().size(), all.strong().size()) <= MOST_BUCKETS);
+                all.ordinary().stream().limit(MAX_BUCKETS).toList(),
+                all.strong().stream().limit(MAX_BUCKETS).toList(),
+                Math.max(all.ordinary().size(), all.strong().size()) <= MAX_BUCKETS);
     }
 
     private CompletableFuture<StorageReport> storage() {

@@ -125,7 +125,7 @@ public final class Proposals {
 
     /** Who votes, and which of them this node holds for unreachable. */
     private Problem notAgreed(String outcome, String detail) {
-        List<NodeId> voters = changes.agreement().voters();
+        List<NodeId> voters = changes.metadataLog().voters();
         Map<String, Object> states = new LinkedHashMap<>();
         for (NodeId voter : voters) {
             boolean reached = voter.equals(cluster.self()) || cluster.isReachable(voter);

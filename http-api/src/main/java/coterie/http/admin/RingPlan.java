@@ -24,8 +24,8 @@ final class RingPlan {
 
     /** The name of the step that the membership is at. */
     static String step(Membership membership) {
-        Undertaking underWay = membership.undertaking();
-        return underWay == null ? "settled" : Json.label(underWay.step());
+        Undertaking inProgress = membership.undertaking();
+        return inProgress == null ? "settled" : Json.label(inProgress.step());
     }
 
     /**
@@ -43,9 +43,9 @@ final class RingPlan {
             NodeId self,
             List<StorageStatistics> storage) {
         Membership membership = after.membership();
-        Undertaking underWay = membership.undertaking();
-        Ring from = underWay == null ? before.membership().ring() : membership.ring();
-        Ring to = underWay == null ? membership.ring() : underWay.next();
+        Undertaking inProgress = membership.undertaking();
+        Ring from = inProgress == null ? before.membership().ring() : membership.ring();
+        Ring to = inProgress == null ? membership.ring() : inProgress.next();
         int n = Math.min(BucketProperties.DEFAULT.n(), from.claimingMembers());
         Movement movement = Movement.between(from, to, n);
         int copies = movement.copies().size();

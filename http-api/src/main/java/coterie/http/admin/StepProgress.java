@@ -48,27 +48,27 @@ record StepProgress(
     }
 
     /** Of a step of which nobody has told yet. Both rings are walked. */
-    static StepProgress begun(Membership membership, Undertaking underWay) {
-        List<Arrival> arrivals = Arrival.between(membership.ring(), underWay.next());
-        boolean copies = underWay.step() == Step.BEGIN && !underWay.isCancelled();
+    static StepProgress begun(Membership membership, Undertaking inProgress) {
+        List<Arrival> arrivals = Arrival.between(membership.ring(), inProgress.next());
+        boolean copies = inProgress.step() == Step.BEGIN && !inProgress.isCancelled();
         return new StepProgress(
                 membership.epoch(),
                 arrivals.size(),
                 copies ? arrivals.size() : 0,
-                Collections.unmodifiableSortedMap(needs(membership, underWay, arrivals)),
+                Collections.unmodifiableSortedMap(needs(membership, inProgress, arrivals)),
                 null,
                 null);
     }
 
     private static SortedMap<NodeId, Need> needs(
-            Membership membership, Undertaking underWay, List<Arrival> arrivals) {
+            Membership membership, Undertaking inProgress, List<Arrival> arrivals) {
         SortedMap<NodeId, Need> needs = new TreeMap<>();
-        if (underWay.isCancelled()) {
+        if (inProgress.isCancelled()) {
             return needs;
         }
-        List<NodeId> departing = underWay.change().departing();
-        boolean isGivenUp = underWay.change().givesUpDeparting();
-        switch (underWay.step()) {
+        List<NodeId> departing = inProgress.change().departing();
+        boolean isGivenUp = inProgress.change().givesUpDeparting();
+        switch (inProgress.step()) {
             case BEGIN -> {
                 for (Arrival arrival : arrivals) {
                     arrival.sources(membership.ring())

@@ -19,7 +19,7 @@ public final class AdmissionControl {
     /**
      * Lets a request begin when its loop can bear it.
      *
-     * @param body released where the request does not begin: it is refused, its client has gone
+     * @param body released where the request does not begin: it is rejected, its client has gone
      *     meanwhile, or the node fails on it; null where it has none
      * @param begin takes the nanoseconds that it has
      */

@@ -34,14 +34,14 @@ final class Allowance {
 
     /** Takes so much, or nothing; returns why not, or null. */
     @Nullable Problem tryTake(long amount) {
-        Problem refusal =
+        Problem rejection =
                 used.addAndGet(amount) > limit
-                        ? refusal()
+                        ? rejection()
                         : whole == null ? null : whole.tryTake(amount);
-        if (refusal != null) {
+        if (rejection != null) {
             used.addAndGet(-amount);
         }
-        return refusal;
+        return rejection;
     }
 
     /** Takes what is in use already, whatever the limit. */
@@ -64,7 +64,7 @@ final class Allowance {
         return used.get();
     }
 
-    private Problem refusal() {
+    private Problem rejection() {
         String who = whole == null ? "the node" : "this client's address";
         return Problem.of(
                         ProblemCode.OVERLOADED,

@@ -25,11 +25,11 @@ import java.util.regex.Pattern;
  */
 public final class Authentication {
 
-    /** The first refusal of an address waits so long, and each further one twice as long. */
+    /** The first rejection of an address waits so long, and each further one twice as long. */
     static final long FIRST_DELAY_MILLIS = 50;
 
-    private static final int MOST_DOUBLINGS = 6;
-    private static final int MOST_ADDRESSES = 10_000;
+    private static final int MAX_DOUBLINGS = 6;
+    private static final int MAX_ADDRESSES = 10_000;
 
     /**
      * An address that has failed more often than it takes to reach the longest delay gets one run
@@ -70,12 +70,12 @@ public final class Authentication {
     private static <V> Cache<String, V> byAddress(Duration memory) {
         return Caffeine.newBuilder()
                 .executor(Runnable::run)
-                .maximumSize(MOST_ADDRESSES)
+                .maximumSize(MAX_ADDRESSES)
                 .expireAfterWrite(memory)
                 .build();
     }
 
-    /** Tells who asks, at once or later on the request's loop, or refuses the request. */
+    /** Tells who asks, at once or later on the request's loop, or rejects the request. */
     void identify(HttpExchange exchange, Consumer<Credential> known) {
         Map<String, Credential> all = cluster.agreed().credentials();
         if (all.isEmpty() && rootTokens.isEmpty()) {
@@ -95,11 +95,11 @@ public final class Authentication {
         if (rootTokens.include(token)) {
             known.accept(ROOT);
         } else if (named == null) {
-            refuse(exchange);
+            reject(exchange);
         } else {
             switch (tokens.recall(named, token)) {
                 case RIGHT -> known.accept(TokenRotation.asHolder(named));
-                case WRONG -> refuse(exchange);
+                case WRONG -> reject(exchange);
                 case UNCHECKED -> check(exchange, named, token, known);
             }
         }
@@ -132,7 +132,7 @@ public final class Authentication {
                                     switch (verdict) {
                                         // It may have been revoked meanwhile.
                                         case RIGHT -> identify(exchange, known);
-                                        case WRONG -> refuse(exchange);
+                                        case WRONG -> reject(exchange);
                                         case UNCHECKED ->
                                                 exchange.problem(
                                                         Problem.of(
@@ -152,20 +152,20 @@ public final class Authentication {
         }
         Tokens.Verdict verdict = tokens.check(named, token);
         if (verdict == Tokens.Verdict.WRONG
-                && failures.asMap().getOrDefault(address, 0) > MOST_DOUBLINGS) {
+                && failures.asMap().getOrDefault(address, 0) > MAX_DOUBLINGS) {
             justGuessed.put(address, true);
         }
         return verdict;
     }
 
-    private void refuse(HttpExchange exchange) {
+    private void reject(HttpExchange exchange) {
         refusals.increment();
         int count =
                 failures.asMap()
                         .merge(
                                 exchange.client().address(),
                                 1,
-                                (before, _) -> Math.min(before, MOST_DOUBLINGS) + 1);
+                                (before, _) -> Math.min(before, MAX_DOUBLINGS) + 1);
         exchange.request().pause();
         exchange.context()
                 .setTimer(

@@ -22,7 +22,7 @@ public final class BodyReader {
     private static final int TRUSTED_BYTES = 2 * 1024;
 
     /** So much of the body must come within each {@code connections.slow-timeout}. */
-    static final int LEAST_PROGRESS_BYTES = 4_096;
+    static final int MIN_PROGRESS_BYTES = 4_096;
 
     private static final byte[] EMPTY = {};
 
@@ -125,7 +125,7 @@ public final class BodyReader {
         long millis = exchange.client().slowTimeout().toMillis();
         Runnable look =
                 () -> {
-                    if (length - before >= LEAST_PROGRESS_BYTES) {
+                    if (length - before >= MIN_PROGRESS_BYTES) {
                         watch();
                         return;
                     }
@@ -134,7 +134,7 @@ public final class BodyReader {
                                     "the body stopped after "
                                             + length
                                             + " bytes: "
-                                            + LEAST_PROGRESS_BYTES
+                                            + MIN_PROGRESS_BYTES
                                             + " more must arrive within "
                                             + Quantities.timeText(millis)));
                     exchange.framing().hangUp();
@@ -155,8 +155,8 @@ public final class BodyReader {
             return;
         }
         // A body that fills its memory exactly needs no last copy.
-        int mostBytes = total <= announcedBytes ? (int) announcedBytes : limitBytes;
-        if (total > bytes.length && !grow(Math.max(total, Math.min(mostBytes, 2 * bytes.length)))) {
+        int maxBytes = total <= announcedBytes ? (int) announcedBytes : limitBytes;
+        if (total > bytes.length && !grow(Math.max(total, Math.min(maxBytes, 2 * bytes.length)))) {
             return;
         }
         chunk.getBytes(bytes, length);
@@ -164,9 +164,9 @@ public final class BodyReader {
     }
 
     private boolean grow(int capacity) {
-        Problem refusal = exchange.client().share().bytesIn().tryTake(capacity - bytes.length);
-        if (refusal != null) {
-            giveUp(refusal);
+        Problem rejection = exchange.client().share().bytesIn().tryTake(capacity - bytes.length);
+        if (rejection != null) {
+            giveUp(rejection);
             return false;
         }
         bytes = Arrays.copyOf(bytes, capacity);

@@ -53,7 +53,7 @@ public record BrowserGuard(boolean localHostsOnly) {
                 && !site.equals("same-origin")
                 && !site.equals("none")
                 && !request.uri().equals("/")) {
-            throw refused(
+            throw rejected(
                     "Sec-Fetch-Site is '" + site + "', but cross-origin requests are not allowed");
         }
         // A proxy may have changed the Host, so the browser's own word counts where it gives one.
@@ -61,7 +61,7 @@ public record BrowserGuard(boolean localHostsOnly) {
                 && origin != null
                 && !isOwn(origin, request.authority())
                 && !isOfConsole(request)) {
-            throw refused(
+            throw rejected(
                     "Origin is '"
                             + origin
                             + "' and Host is '"
@@ -71,7 +71,7 @@ public record BrowserGuard(boolean localHostsOnly) {
         }
         HostAndPort host = localHostsOnly ? request.authority() : null;
         if (host != null && !isLocal(host.host().toLowerCase(Locale.ROOT))) {
-            throw refused(
+            throw rejected(
                     "Host is '"
                             + host.host()
                             + "', but must be an address or a local name while connections.local-hosts-only is true");
@@ -98,7 +98,7 @@ public record BrowserGuard(boolean localHostsOnly) {
                 || host.endsWith(".internal");
     }
 
-    private static RequestRefused refused(String detail) {
+    private static RequestRefused rejected(String detail) {
         return new RequestRefused(Problem.of(ProblemCode.FORBIDDEN, detail));
     }
 }

@@ -29,7 +29,7 @@ public final class ClientConnection {
     private final String address;
     private final Clients.Share share;
     private final Duration slowTimeout;
-    private @Nullable Problem refusal;
+    private @Nullable Problem rejection;
     private final Counter cutOff;
     private final HeldHeads heads;
     private @Nullable String certified;
@@ -72,8 +72,8 @@ public final class ClientConnection {
      * read that.
      */
     void condemn(Problem problem) {
-        if (refusal == null) {
-            refusal = problem;
+        if (rejection == null) {
+            rejection = problem;
             var _ = channel.eventLoop().schedule(this::cutOff, LAST_SECONDS, TimeUnit.SECONDS);
         }
     }
@@ -117,8 +117,8 @@ public final class ClientConnection {
         return slowTimeout;
     }
 
-    @Nullable Problem refusal() {
-        return refusal;
+    @Nullable Problem rejection() {
+        return rejection;
     }
 
     /** The common name in the client's certificate, which TLS has verified; empty without one. */

@@ -17,7 +17,7 @@ final class Clients {
      * So many connections beyond the limit are told why, and asked for the node's health; further
      * ones are just closed.
      */
-    private static final int MOST_SURPLUS = 64;
+    private static final int MAX_SURPLUS = 64;
 
     /**
      * The quotas of one address, or of all clients. Headers are counted separately, so that
@@ -35,7 +35,7 @@ final class Clients {
     private final ClientLimits limits;
     private final int valueBytes;
     private final Share all;
-    private final Allowance surplus = new Allowance("connections", MOST_SURPLUS);
+    private final Allowance surplus = new Allowance("connections", MAX_SURPLUS);
     private final Map<String, Account> accounts = new ConcurrentHashMap<>();
     private final Counter cutOff;
 
@@ -83,12 +83,12 @@ final class Clients {
                                                 : new Account(
                                                         known.share(), known.connections() + 1))
                         .share();
-        Problem refusal = share.connections().tryTake(1);
+        Problem rejection = share.connections().tryTake(1);
         ClientConnection client =
                 new ClientConnection(channel, address, share, limits.slowTimeout(), cutOff);
         client.attach();
-        if (refusal != null) {
-            client.condemn(refusal);
+        if (rejection != null) {
+            client.condemn(rejection);
         }
         var _ =
                 channel.closeFuture()
@@ -100,8 +100,8 @@ final class Clients {
                                                         ? null
                                                         : new Account(
                                                                 share, known.connections() - 1)));
-        if (refusal == null || surplus.tryTake(1) == null) {
-            Allowance taken = refusal == null ? share.connections() : surplus;
+        if (rejection == null || surplus.tryTake(1) == null) {
+            Allowance taken = rejection == null ? share.connections() : surplus;
             var _ = channel.closeFuture().addListener(_ -> taken.giveBack(1));
         } else {
             client.cutOff();

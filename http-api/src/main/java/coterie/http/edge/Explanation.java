@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 record Explanation(Key key, @Nullable Integer n, boolean isStrong) {
 
-    private static final int MOST_FALLBACKS = 9;
+    private static final int MAX_FALLBACKS = 9;
 
     String toJson(ClusterView cluster, List<Trace.Step> steps) {
         Ring ring = cluster.ring();
@@ -43,7 +43,7 @@ record Explanation(Key key, @Nullable Integer n, boolean isStrong) {
         document.put(
                 "fallbacks",
                 list.fallbacks().stream()
-                        .limit(isStrong ? 0 : MOST_FALLBACKS)
+                        .limit(isStrong ? 0 : MAX_FALLBACKS)
                         .map(NodeId::value)
                         .toList());
         document.put("steps", steps.stream().map(Explanation::document).toList());

@@ -15,10 +15,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Framing {
 
-    /** How long the rest of a refused body is read and dropped, so that its sender can read why. */
+    /**
+     * How long the rest of a rejected body is read and dropped, so that its sender can read why.
+     */
     private static final long MAX_DRAIN_MILLIS = 10_000;
 
-    /** How many bytes of a refused body are read and dropped. */
+    /** How many bytes of a rejected body are read and dropped. */
     private static final long MAX_DRAIN_BYTES = 256L << 20;
 
     private final HttpServerRequest request;
@@ -94,10 +96,10 @@ public final class Framing {
     }
 
     /**
-     * Has a refusal sent, and keeps order on the connection if the request's body is still on its
+     * Has a rejection sent, and keeps order on the connection if the request's body is still on its
      * way.
      */
-    void refuse(boolean isTooLarge, Runnable answer) {
+    void reject(boolean isTooLarge, Runnable answer) {
         boolean bodyPending = !request.isEnded() && announcesBody();
         boolean heldBack = bodyPending && expectsContinue() && !continueSent;
         if (heldBack || (bodyPending && isTooLarge)) {

@@ -18,7 +18,7 @@ public final class Gate {
         this.closedBecause = reason;
     }
 
-    /** From now on requests are taken, unless the gate was closed for good. */
+    /** From now on requests are taken, unless the gate was closed permanently. */
     public synchronized void open() {
         if (!closed) {
             closedBecause = null;
@@ -26,7 +26,7 @@ public final class Gate {
     }
 
     /**
-     * Says anew why no requests are taken yet.
+     * Says again why no requests are taken yet.
      *
      * @param reason for people
      */
@@ -67,7 +67,7 @@ public final class Gate {
         return closed;
     }
 
-    /** Why requests are refused, or null while they are taken. */
+    /** Why requests are rejected, or null while they are taken. */
     public @Nullable String closedBecause() {
         return closedBecause;
     }

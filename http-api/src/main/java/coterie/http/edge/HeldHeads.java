@@ -155,7 +155,7 @@ final class HeldHeads extends ChannelInboundHandlerAdapter {
 
     /** Each request gives back the average, which comes to the same in the end. */
     void answered() {
-        // A refused request stays in memory while the rest of its body is dropped.
+        // A rejected request stays in memory while the rest of its body is dropped.
         isDraining = isInBody && unanswered == 1;
         if (unanswered > 0 && !isDraining) {
             decodedBytes -= decodedBytes / unanswered--;

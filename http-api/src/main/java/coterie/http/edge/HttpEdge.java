@@ -165,7 +165,7 @@ public final class HttpEdge {
     }
 
     /**
-     * Vert.x refuses a Host with a zone or a mapped IPv4 address ({@code [fe80::1%eth0]}, {@code
+     * Vert.x rejects a Host with a zone or a mapped IPv4 address ({@code [fe80::1%eth0]}, {@code
      * [::ffff:10.0.0.1]}). Nothing here depends on which it is.
      */
     private static void simplifyHost(MultiMap headers) {

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HttpExchange implements Completable<Void> {
 
-    /** Shorter answers are never refused: the refusal would take as much. */
-    private static final int SMALL_ANSWER_BYTES = 1_024;
+    /** Shorter answers are never rejected: the rejection would take as much. */
+    private static final int SMALL_RESPONSE_BYTES = 1_024;
 
     /**
      * Longer bodies leave in pieces of this size, each of which is a sign of life where a client
@@ -110,9 +110,9 @@ public final class HttpExchange implements Completable<Void> {
      * @throws RequestRefused where they are too many
      */
     void takePlace() {
-        Problem refusal = client.share().requests().tryTake(1);
-        if (refusal != null) {
-            throw new RequestRefused(refusal);
+        Problem rejection = client.share().requests().tryTake(1);
+        if (rejection != null) {
+            throw new RequestRefused(rejection);
         }
         hasPlace = true;
     }
@@ -150,7 +150,7 @@ public final class HttpExchange implements Completable<Void> {
 
     /**
      * The same for a task that answers with so many bytes. Many may wait for one turn, so large
-     * ones count as answers meanwhile, and are refused beyond their limit.
+     * ones count as answers meanwhile, and are rejected beyond their limit.
      */
     public void onLoop(long bytes, Runnable task) {
         if (bytes < PIECE_BYTES) {
@@ -158,9 +158,9 @@ public final class HttpExchange implements Completable<Void> {
             return;
         }
         Allowance answers = client.share().bytesOut();
-        Problem refusal = answers.tryTake(0);
-        if (refusal != null) {
-            onLoop(() -> problem(refusal));
+        Problem rejection = answers.tryTake(0);
+        if (rejection != null) {
+            onLoop(() -> problem(rejection));
             return;
         }
         answers.take(bytes);
@@ -171,7 +171,7 @@ public final class HttpExchange implements Completable<Void> {
     }
 
     /**
-     * Runs a step towards the answer, on the connection's event loop. One that refuses the request,
+     * Runs a step towards the answer, on the connection's event loop. One that rejects the request,
      * or that the node fails on, becomes the answer itself.
      */
     public void attempt(Runnable task) {
@@ -182,10 +182,10 @@ public final class HttpExchange implements Completable<Void> {
         }
     }
 
-    /** The request is refused, or the node itself failed on it. */
+    /** The request is rejected, or the node itself failed on it. */
     public void failed(Throwable failure) {
-        if (failure instanceof RequestRefused refused) {
-            problem(refused.problem());
+        if (failure instanceof RequestRefused rejected) {
+            problem(rejected.problem());
             return;
         }
         report.failed(failure);
@@ -232,15 +232,15 @@ public final class HttpExchange implements Completable<Void> {
 
     /** Answers with a body, or for HEAD with its length. The bytes are handed over. */
     public void end(int status, CharSequence contentType, byte[] body) {
-        boolean mayRefuse =
-                body.length > SMALL_ANSWER_BYTES
+        boolean mayReject =
+                body.length > SMALL_RESPONSE_BYTES
                         && status < 400
                         && (method().equals(HttpMethod.GET)
                                 || report.operation() == ApiOperation.SNAPSHOT);
-        Problem refusal = mayRefuse ? client.share().bytesOut().tryTake(0) : null;
-        if (refusal != null) {
+        Problem rejection = mayReject ? client.share().bytesOut().tryTake(0) : null;
+        if (rejection != null) {
             response.headers().clear();
-            problem(refusal);
+            problem(rejection);
             return;
         }
         if (!isOver()) {
@@ -323,9 +323,9 @@ public final class HttpExchange implements Completable<Void> {
             abandon();
             return;
         }
-        meter.refused(problem.code());
+        meter.rejected(problem.code());
         problem.headers().forEach(this::header);
-        framing.refuse(
+        framing.reject(
                 problem.code() == ProblemCode.VALUE_TOO_LARGE,
                 () -> end(problem.code().status(), PROBLEM_TYPE, problem.toJson()));
     }

@@ -69,7 +69,7 @@ public final class Json {
         return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /** Why a body is refused that the parser could not read. */
+    /** Why a body is rejected that the parser could not read. */
     public static RequestRefused notJson(IOException e) {
         String why = e instanceof JsonProcessingException json ? json.getOriginalMessage() : "";
         return RequestRefused.badRequest(

@@ -31,7 +31,7 @@ final class LoadShedder {
      * the sockets and loops that are as busy, and a write's context ages while it waits, so that it
      * makes a sibling.
      */
-    static final int PATIENT_PART = 8;
+    static final int WAITING_PART = 8;
 
     /** How many requests wait at most. */
     static final int MAX_WAITING = 8192;
@@ -99,7 +99,7 @@ final class LoadShedder {
             while (begun < PER_TURN && !waiting.isEmpty()) {
                 Waiting next = waiting.remove();
                 long waited = now - next.since;
-                if (waited > next.timeoutNanos / PATIENT_PART) {
+                if (waited > next.timeoutNanos / WAITING_PART) {
                     next.shed.run();
                 } else {
                     begun++;

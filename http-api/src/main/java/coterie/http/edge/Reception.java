@@ -21,16 +21,16 @@ public record Reception(BrowserGuard browsers, Authentication authentication) {
         exchange.framing().check(exchange.client());
         browsers.check(exchange.request());
         RequestTarget target = RequestTarget.of(exchange.request().uri());
-        Problem refusal = exchange.client().refusal();
-        if (refusal != null) {
+        Problem rejection = exchange.client().rejection();
+        if (rejection != null) {
             exchange.framing().announceEnd();
         }
         if (exchange.report().operation().need() == ApiOperation.Need.NOTHING) {
             endpoint.serve(exchange, target);
             return;
         }
-        if (refusal != null) {
-            throw new RequestRefused(refusal);
+        if (rejection != null) {
+            throw new RequestRefused(rejection);
         }
         exchange.takePlace();
         authentication.identify(

@@ -145,7 +145,7 @@ public final class RequestMeter {
                 .record(nanos, TimeUnit.NANOSECONDS);
     }
 
-    void refused(ProblemCode code) {
+    void rejected(ProblemCode code) {
         if (code == ProblemCode.QUORUM_NOT_MET) {
             quorumFailures.increment();
         }

@@ -21,10 +21,10 @@ public record RequestTarget(String path, String query) {
             int slash = uri.indexOf('/', uri.indexOf("://") + 3);
             target = slash < 0 ? "/" : uri.substring(slash);
         }
-        int question = target.indexOf('?');
-        return question < 0
+        int request = target.indexOf('?');
+        return request < 0
                 ? new RequestTarget(target, "")
-                : new RequestTarget(target.substring(0, question), target.substring(question + 1));
+                : new RequestTarget(target.substring(0, request), target.substring(request + 1));
     }
 
     /**

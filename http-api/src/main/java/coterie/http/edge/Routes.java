@@ -66,7 +66,7 @@ public final class Routes {
         exchange.problem(Problem.notFound("there is no path '" + target.path() + "' here"));
     }
 
-    /** What the router refuses before it looks for a route: RFC 9112, §3.2, asks for a Host. */
+    /** What the router rejects before it looks for a route: RFC 9112, §3.2, asks for a Host. */
     private static void unroutable(HttpExchange exchange, RequestTarget target) {
         if (target.path().isEmpty()) {
             nothing(exchange, target);

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ContextTokens {
 
-    /** The most characters of a token that is read; longer ones are refused unread. */
+    /** The most characters of a token that is read; longer ones are rejected unread. */
     public static final int MAX_LENGTH = 24 * 1024;
 
     private static final byte PLAIN = 1;
@@ -107,7 +107,7 @@ public final class ContextTokens {
     }
 
     /**
-     * Refuses also a last character whose unused bits are not zero, which Java's decoder lets pass.
+     * Rejects also a last character whose unused bits are not zero, which Java's decoder lets pass.
      */
     private static byte[] base64(String token) {
         byte[] bytes;

@@ -148,9 +148,9 @@ final class Failures {
                 invalid.members());
     }
 
-    /** The problem that tells why the coordinating replica refused a write. */
-    static Problem problem(Change.Refuse refused) {
-        return switch (refused) {
+    /** The problem that tells why the coordinating replica rejected a write. */
+    static Problem problem(Change.Refuse rejected) {
+        return switch (rejected) {
             case Change.TooManySiblings many ->
                     Problem.of(
                                     ProblemCode.TOO_MANY_SIBLINGS,

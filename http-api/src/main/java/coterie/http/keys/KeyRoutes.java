@@ -120,7 +120,7 @@ public final class KeyRoutes {
         Key key = KeyPath.key(target.path());
         target.parameters(Set.of());
         RequestHeaders asked = headers(exchange, key, RequestKind.WRITE);
-        refuseConditions(exchange);
+        rejectConditions(exchange);
         ContextTokens.Seen seen = seen(key, asked);
         contents.read(
                 exchange, (content, body) -> write(exchange, key, content, seen, asked, body));
@@ -130,7 +130,7 @@ public final class KeyRoutes {
         Key key = KeyPath.key(target.path());
         target.parameters(Set.of());
         RequestHeaders asked = headers(exchange, key, RequestKind.WRITE);
-        refuseConditions(exchange);
+        rejectConditions(exchange);
         write(exchange, key, Tombstone.TOMBSTONE, seen(key, asked), asked, null);
     }
 
@@ -177,8 +177,8 @@ public final class KeyRoutes {
                 ReadAnswer.evidence(exchange, written.evidence());
                 exchange.end(204);
             }
-            case WriteOutcome.Refused refused ->
-                    exchange.problem(Failures.problem(refused.reason()));
+            case WriteOutcome.Refused rejected ->
+                    exchange.problem(Failures.problem(rejected.reason()));
             case Failure failure -> {
                 meter.writeFailed(failure);
                 exchange.problem(problem(key, asked, failure, true));
@@ -198,7 +198,7 @@ public final class KeyRoutes {
     }
 
     private RequestHeaders headers(HttpExchange exchange, Key key, RequestKind kind) {
-        StrongHeaders.refuseFence(exchange.headers());
+        StrongHeaders.rejectFence(exchange.headers());
         RequestHeaders asked =
                 RequestHeaders.read(
                         exchange.headers(),
@@ -226,7 +226,7 @@ public final class KeyRoutes {
         }
     }
 
-    private static void refuseConditions(HttpExchange exchange) {
+    private static void rejectConditions(HttpExchange exchange) {
         boolean matches = exchange.headers().contains(HttpHeaders.IF_MATCH);
         if (matches || exchange.headers().contains(HttpHeaders.IF_NONE_MATCH)) {
             String name = matches ? "If-Match" : "If-None-Match";

@@ -33,10 +33,10 @@ public final class ListRoute {
 
     private final KeyValueStore store;
     private final ClusterView cluster;
-    private final int mostKeys;
+    private final int maxKeys;
 
-    public ListRoute(KeyValueStore store, ClusterView cluster, int mostKeys) {
-        this.mostKeys = mostKeys;
+    public ListRoute(KeyValueStore store, ClusterView cluster, int maxKeys) {
+        this.maxKeys = maxKeys;
         this.store = store;
         this.cluster = cluster;
     }
@@ -72,7 +72,7 @@ public final class ListRoute {
                         bucket,
                         prefix == null ? NO_PREFIX : prefix,
                         key(parameters, "after"),
-                        Math.min(mostKeys, limit(parameters.get("limit"))),
+                        Math.min(maxKeys, limit(parameters.get("limit"))),
                         r,
                         timeoutNanos);
         exchange.header(ReadAnswer.COORDINATOR, cluster.self().value())

@@ -32,8 +32,8 @@ final class LockBody {
         return new Take(
                 name,
                 owner(document.get("owner")),
-                time("ttl", document, DEFAULT_TTL, Take.LEAST_TTL, Take.MAX_TTL),
-                time("wait", document, NO_WAIT, Duration.ZERO, Take.MAX_PATIENCE));
+                time("ttl", document, DEFAULT_TTL, Take.MIN_TTL, Take.MAX_TTL),
+                time("wait", document, NO_WAIT, Duration.ZERO, Take.MAX_WAIT));
     }
 
     /**

@@ -62,7 +62,7 @@ public final class LockRoutes {
                 MAX_BODY_BYTES,
                 body -> {
                     LockRequest.Take take = LockBody.take(name, body);
-                    ask(exchange, take, MAX_NANOS - take.patience().toNanos());
+                    ask(exchange, take, MAX_NANOS - take.maxWait().toNanos());
                 });
     }
 
@@ -87,7 +87,7 @@ public final class LockRoutes {
     }
 
     private static LockName name(HttpExchange exchange, RequestTarget target, Grant.Role role) {
-        StrongHeaders.refuseOthers(exchange.headers());
+        StrongHeaders.rejectOthers(exchange.headers());
         String path = target.path();
         byte[] name = PercentText.decodeTarget(path, PREFIX.length(), path.length(), "the lock");
         try {
@@ -99,8 +99,8 @@ public final class LockRoutes {
         }
     }
 
-    private void ask(HttpExchange exchange, LockRequest request, long mostNanos) {
-        long timeoutNanos = Math.min(HeaderValues.timeoutNanos(exchange.headers()), mostNanos);
+    private void ask(HttpExchange exchange, LockRequest request, long maxNanos) {
+        long timeoutNanos = Math.min(HeaderValues.timeoutNanos(exchange.headers()), maxNanos);
         AtomicBoolean hasGone = new AtomicBoolean();
         exchange.request().response().closeHandler(_ -> hasGone.set(true));
         admission.enter(

@@ -49,7 +49,7 @@ public final class StrongHeaders {
      *
      * @throws RequestRefused naming the one that is there all the same
      */
-    static void refuseOthers(MultiMap headers) {
+    static void rejectOthers(MultiMap headers) {
         for (CharSequence name : OF_ORDINARY_KEYS) {
             if (headers.contains(name)) {
                 throw RequestRefused.badRequest(
@@ -73,8 +73,8 @@ public final class StrongHeaders {
      *
      * @throws RequestRefused naming one that would be without effect there
      */
-    static void refuseThoseOfOneKey(MultiMap headers) {
-        refuseOthers(headers);
+    static void rejectThoseOfOneKey(MultiMap headers) {
+        rejectOthers(headers);
         for (String name : List.of(IF_MATCH, IF_NONE_MATCH, REQUEST_ID)) {
             if (headers.contains(name)) {
                 throw RequestRefused.badRequest(
@@ -185,11 +185,11 @@ public final class StrongHeaders {
     }
 
     /**
-     * Refuses a token where there is no key that could remember it.
+     * Rejects a token where there is no key that could remember it.
      *
      * @throws RequestRefused where there is one
      */
-    static void refuseFence(MultiMap headers) {
+    static void rejectFence(MultiMap headers) {
         if (headers.contains(FENCE)) {
             throw RequestRefused.badRequest(
                     FENCE

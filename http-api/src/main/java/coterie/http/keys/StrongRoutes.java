@@ -59,7 +59,7 @@ public final class StrongRoutes {
         long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
         Fence fence = StrongHeaders.fence(exchange.headers());
         if (fence != null) {
-            // The key remembers the token, and refuses lower ones from then on.
+            // The key remembers the token, and rejects lower ones from then on.
             Reception.require(exchange, Grant.Role.WRITE, key.bucket());
         }
         ask(
@@ -101,8 +101,8 @@ public final class StrongRoutes {
 
     public void list(HttpExchange exchange, RequestTarget target) {
         String bucket = KeyPath.bucket(target.path());
-        StrongHeaders.refuseOthers(exchange.headers());
-        StrongHeaders.refuseFence(exchange.headers());
+        StrongHeaders.rejectOthers(exchange.headers());
+        StrongHeaders.rejectFence(exchange.headers());
         long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
         list.list(exchange, target, bucket, null, timeoutNanos, keys::listStrong);
     }
@@ -114,7 +114,7 @@ public final class StrongRoutes {
     private static Key key(HttpExchange exchange, RequestTarget target) {
         Key key = KeyPath.key(target.path());
         target.parameters(Set.of());
-        StrongHeaders.refuseOthers(exchange.headers());
+        StrongHeaders.rejectOthers(exchange.headers());
         return key;
     }
 

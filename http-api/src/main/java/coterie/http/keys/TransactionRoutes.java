@@ -86,7 +86,7 @@ public record TransactionRoutes(
 
     private static long timeoutNanos(HttpExchange exchange, RequestTarget target) {
         target.parameters(Set.of());
-        StrongHeaders.refuseThoseOfOneKey(exchange.headers());
+        StrongHeaders.rejectThoseOfOneKey(exchange.headers());
         return HeaderValues.timeoutNanos(exchange.headers());
     }
 
@@ -139,7 +139,7 @@ public record TransactionRoutes(
 
     public void snapshot(HttpExchange exchange, RequestTarget target) {
         long timeoutNanos = timeoutNanos(exchange, target);
-        StrongHeaders.refuseFence(exchange.headers());
+        StrongHeaders.rejectFence(exchange.headers());
         BodyReader.read(
                 exchange,
                 TransactionRequest.MAX_DOCUMENT_BYTES,

@@ -60,7 +60,7 @@ class BucketRoutesTest {
                 "[];object",
                 "~~;object"
             })
-    void whatMakesNoSenseIsRefusedByName(String body, String offender) {
+    void whatMakesNoSenseIsRejectedByName(String body, String offender) {
         RawClient.Response answer = api.put("/v1/buckets/b", body == null ? "" : body);
         assertThat(answer.status()).isEqualTo(400);
         assertThat(answer.json().get("type").asText()).endsWith(":bad-request");
@@ -89,7 +89,7 @@ class BucketRoutesTest {
     }
 
     @Test
-    void tooMuchIsRefusedAndSoIsABadTimeOutOrName() {
+    void tooMuchIsRejectedAndSoIsABadTimeOutOrName() {
         assertThat(api.put("/v1/buckets/b", " ".repeat(5_000)).status()).isEqualTo(413);
         assertThat(api.put("/v1/buckets/b", "{}", "Coterie-Timeout-Ms: 0").status()).isEqualTo(400);
         assertThat(api.put("/v1/buckets/a%20b", "{}").status()).isEqualTo(400);

@@ -144,7 +144,7 @@ class ConsoleRoutesTest {
         "after=61s, above 60s",
         "n=x, a number"
     })
-    void aWishThatIsNoneIsRefusedByName(String parameter, String allowed) {
+    void aWishThatIsNoneIsRejectedByName(String parameter, String allowed) {
         assertProblem(
                 api.request("GET", "/v1/advice?" + parameter),
                 400,

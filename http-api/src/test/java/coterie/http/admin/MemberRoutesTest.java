@@ -180,14 +180,14 @@ class MemberRoutesTest {
                 "~~;object",
                 "{;not JSON"
             })
-    void aWishThatMakesNoSenseIsRefusedByName(String body, String offender) {
+    void aWishThatMakesNoSenseIsRejectedByName(String body, String offender) {
         assertProblem(
                 api.send("PATCH", N2, body == null ? "" : body), 400, "bad-request", offender);
         assertThat(epoch()).isEqualTo(1);
     }
 
     @Test
-    void bodiesParametersAndMethodsThatDoNotApplyAreRefusedByName() {
+    void bodiesParametersAndMethodsThatDoNotApplyAreRejectedByName() {
         assertProblem(
                 api.send("PATCH", N2, "{\"zone\":\"" + "z".repeat(65) + "\"}"),
                 400,

@@ -290,10 +290,10 @@ class AccessTest {
     }
 
     @Test
-    void aRootTokenClosesTheNodeFromTheStartAndNoTokenIsMadeDuringAnUpgrade(@TempDir Path folder)
+    void aRootTokenClosesTheNodeFromTheStartAndNoTokenIsMadeDuringAnUpgrade(@TempDir Path directory)
             throws IOException {
-        String token = "r".repeat(Secrets.LEAST_LENGTH);
-        Path file = Files.writeString(folder.resolve("token"), "\uFEFF" + token + "\r\n");
+        String token = "r".repeat(Secrets.MIN_LENGTH);
+        Path file = Files.writeString(directory.resolve("token"), "\uFEFF" + token + "\r\n");
         try (ApiServer closed =
                 new ApiServer(
                         ApiServer.limits(1 << 20),
@@ -322,7 +322,7 @@ class AccessTest {
         "Sec-Fetch-Site: same-origin, 202",
         "Sec-Fetch-Site: none, 202"
     })
-    void aPageOfAnotherOriginIsRefusedWithAndWithoutTokens(String header, int status) {
+    void aPageOfAnotherOriginIsRejectedWithAndWithoutTokens(String header, int status) {
         assertThat(api.request("POST", "/v1/anti-entropy", header).status()).isEqualTo(status);
         assertThat(
                         api.request("POST", "/v1/anti-entropy", header, create("root", "admin"))
@@ -331,7 +331,7 @@ class AccessTest {
     }
 
     @Test
-    void aNameThatWasTurnedToLoopbackIsRefused() {
+    void aNameThatWasTurnedToLoopbackIsRejected() {
         try (ApiServer dev =
                         new ApiServer(
                                 ApiServer.limits(1 << 20),

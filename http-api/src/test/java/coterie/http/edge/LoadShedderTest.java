@@ -102,7 +102,7 @@ class LoadShedderTest {
     @Test
     void whoHasWaitedTooLongIsShedAndTakesNobodysPlace() {
         enter(0, 2 * LoadShedder.PER_TURN);
-        now += TIMEOUT / LoadShedder.PATIENT_PART + 1;
+        now += TIMEOUT / LoadShedder.WAITING_PART + 1;
         turn();
         enter(1_000, 1_010);
         turn();

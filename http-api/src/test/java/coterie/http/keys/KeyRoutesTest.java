@@ -288,7 +288,7 @@ class KeyRoutesTest {
     }
 
     @Test
-    void aHeaderOfOursThatIsGivenTwiceIsRefused() {
+    void aHeaderOfOursThatIsGivenTwiceIsRejected() {
         int before = api.store.gets.size();
         RawClient.Response twice =
                 api.request("GET", "/v1/kv/b/hdr", "Coterie-R: one", "Coterie-R: all");

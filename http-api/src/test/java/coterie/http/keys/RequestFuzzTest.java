@@ -27,7 +27,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Whatever a client sends is taken, or refused with a problem: nothing makes a {@code 500}. */
+/** Whatever a client sends is taken, or rejected with a problem: nothing makes a {@code 500}. */
 @Tag("fuzzing")
 class RequestFuzzTest {
 
@@ -52,7 +52,7 @@ class RequestFuzzTest {
     }
 
     @Test
-    void targetsAreReadOrRefused() {
+    void targetsAreReadOrRejected() {
         fuzz(
                 text -> RequestTarget.of(text).parameters(Set.of("a", "b")),
                 "http://h/v1/kv/b?a=%41&b",
@@ -72,7 +72,7 @@ class RequestFuzzTest {
     }
 
     @Test
-    void headersAreReadOrRefused() {
+    void headersAreReadOrRejected() {
         fuzz(
                 text ->
                         RequestHeaders.read(
@@ -106,7 +106,7 @@ class RequestFuzzTest {
     }
 
     @Test
-    void bodiesAreReadOrRefused() {
+    void bodiesAreReadOrRejected() {
         fuzzJson(
                 body -> KeysBody.parts(body, 100),
                 "{'keys':[{'bucket':'b','key':'%41','ifAbsent':true,'json':[1]}, "

@@ -82,7 +82,7 @@ class StrongBadInputTest {
     }
 
     @Test
-    void anOrdinaryKeyRefusesAFenceThatItCouldNotCheck() {
+    void anOrdinaryKeyRejectsAFenceThatItCouldNotCheck() {
         for (String method : new String[] {"GET", "PUT", "DELETE"}) {
             assertProblem(
                     api.send(method, "/v1/kv/b/k", "", "Coterie-Fence: audit=1"),
@@ -94,7 +94,7 @@ class StrongBadInputTest {
     }
 
     @Test
-    void headersOfOrdinaryKeysAreRefusedByName() {
+    void headersOfOrdinaryKeysAreRejectedByName() {
         for (String header :
                 new String[] {
                     "Coterie-N: 3",
@@ -106,7 +106,7 @@ class StrongBadInputTest {
                     "Coterie-Consistency: eventual",
                     "Coterie-Consistency: session"
                 }) {
-            refusedEverywhere(header, 400, "bad-request");
+            rejectedEverywhere(header, 400, "bad-request");
         }
         RawClient.Response document =
                 api.request("GET", K, "Accept: application/vnd.coterie.object+json");
@@ -169,7 +169,7 @@ class StrongBadInputTest {
                 "listing");
     }
 
-    private void refusedEverywhere(String header, int status, String code) {
+    private void rejectedEverywhere(String header, int status, String code) {
         String name = header.substring(0, header.indexOf(':'));
         assertProblem(api.request("GET", K, header), status, code, name);
         assertProblem(api.put(K, "x", header), status, code, name);

@@ -122,7 +122,7 @@ class TransactionRoutesTest {
     }
 
     @Test
-    void aBodyThatIsCutShortAnywhereIsRefusedAndCountsNoMore() {
+    void aBodyThatIsCutShortAnywhereIsRejectedAndCountsNoMore() {
         String whole = body(CHECK + "," + entries(4, ",'json':[1,'x']"));
         for (int length = 0; length < whole.length(); length++) {
             assertProblem(api.put(T, whole.substring(0, length)), 400, "bad-request");

@@ -101,7 +101,7 @@ class UnmetRequestTest {
     }
 
     @Test
-    void aDrainingNodeRefusesAndAsksToClose() {
+    void aDrainingNodeRejectsAndAsksToClose() {
         api.gate.drain();
         RawClient.Response response = api.put("/v1/kv/b/k", "x");
         assertProblem(response, 503, "not-ready", "draining");

@@ -12,13 +12,13 @@ public record AgreedLease(long heldNanos, long awaitedNanos) {
     /** The bound that every node respects while nothing is agreed on. */
     public static final AgreedLease DEFAULT = new AgreedLease(10_000_000_000L, 10_000_000_000L);
 
-    private static final long LEAST_NANOS = 1_000_000;
+    private static final long MIN_NANOS = 1_000_000;
 
     /**
      * @throws IllegalArgumentException if a leader would not wait for a whole lease
      */
     public AgreedLease {
-        if (heldNanos < LEAST_NANOS || awaitedNanos < heldNanos) {
+        if (heldNanos < MIN_NANOS || awaitedNanos < heldNanos) {
             throw new IllegalArgumentException(
                     "a lease of " + heldNanos + " ns, awaited for " + awaitedNanos);
         }

@@ -62,14 +62,13 @@ public record AgreedState(
     }
 
     /** Of a cluster that begins. */
-    public static AgreedState founding(Ring ring, Map<NodeId, Address> addresses) {
-        return new AgreedState(
-                Membership.founding(ring), new TreeMap<>(addresses), new TreeMap<>());
+    public static AgreedState initial(Ring ring, Map<NodeId, Address> addresses) {
+        return new AgreedState(Membership.initial(ring), new TreeMap<>(addresses), new TreeMap<>());
     }
 
     /** Of a cluster that begins, where it is of no account where its members are found. */
-    public static AgreedState founding(Ring ring) {
-        return founding(ring, Map.of());
+    public static AgreedState initial(Ring ring) {
+        return initial(ring, Map.of());
     }
 
     /** The properties of a bucket: those set, or the defaults. */
@@ -203,7 +202,7 @@ public record AgreedState(
         return with(membership, changed);
     }
 
-    /** A change of the ring that is under way stays at its step, and begins that anew. */
+    /** A change of the ring that is in progress stays at its step, and begins that again. */
     private Applied set(Command.SetDisk set) {
         NodeId member = set.member();
         if (!membership.states().containsKey(member)) {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class StrongTermsCodec {
 
-    private static final int LEAST_ARRIVAL_BYTES = 3;
+    private static final int MIN_ARRIVAL_BYTES = 3;
 
     private StrongTermsCodec() {}
 
@@ -55,7 +55,7 @@ final class StrongTermsCodec {
 
     private static SortedMap<PartitionId, Epoch> arrivals(Input in) throws MalformedException {
         SortedMap<PartitionId, Epoch> arrivals = new TreeMap<>();
-        for (int left = in.count(LEAST_ARRIVAL_BYTES); left > 0; left--) {
+        for (int left = in.count(MIN_ARRIVAL_BYTES); left > 0; left--) {
             arrivals.put(new PartitionId(in.u16()), new Epoch(in.varint()));
         }
         return arrivals;

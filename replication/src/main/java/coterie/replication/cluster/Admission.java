@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 public final class Admission {
 
     /** How long a member tries to have it agreed on. */
-    public static final long PATIENCE_NANOS = 15_000_000_000L;
+    public static final long TIMEOUT_NANOS = 15_000_000_000L;
 
     private final ClusterId cluster;
     private final ClusterView view;
@@ -64,13 +64,13 @@ public final class Admission {
     /**
      * Somebody asks something.
      *
-     * @param question the bytes of a {@link JoinRequest}, or any others
+     * @param query the bytes of a {@link JoinRequest}, or any others
      * @param answer takes the answer, once, now or later
      */
-    public void asked(byte[] question, Consumer<JoinAnswer> answer) {
+    public void asked(byte[] query, Consumer<JoinAnswer> answer) {
         JoinRequest request;
         try {
-            request = JoinCodec.decodeRequest(question);
+            request = JoinCodec.decodeRequest(query);
         } catch (MalformedException e) {
             answer.accept(
                     new Refused(
@@ -82,14 +82,14 @@ public final class Admission {
 
     private void asked(JoinRequest request, Consumer<JoinAnswer> answer) {
         AgreedState agreed = view.agreed();
-        Refused refused = objection(request, agreed);
-        if (refused != null) {
-            answer.accept(refused);
+        Refused rejection = objection(request, agreed);
+        if (rejection != null) {
+            answer.accept(rejection);
         } else if (agreed.membership().states().containsKey(request.member().id())) {
             welcome(request, answer);
         } else {
             Command begin = new Command.Begin(change(request), request.address());
-            changes.propose(begin, PATIENCE_NANOS, decision -> decided(request, decision, answer));
+            changes.propose(begin, TIMEOUT_NANOS, decision -> decided(request, decision, answer));
         }
     }
 
@@ -112,7 +112,7 @@ public final class Admission {
                             new Refused(
                                     Reason.NOT_AGREED,
                                     "a majority of the voters "
-                                            + changes.agreement().voters()
+                                            + changes.metadataLog().voters()
                                             + " did not agree in time"));
         }
     }
@@ -121,9 +121,9 @@ public final class Admission {
     private void rejected(
             JoinRequest request, Verdict.Rejected verdict, Consumer<JoinAnswer> answer) {
         AgreedState agreed = view.agreed();
-        Refused refused = objection(request, agreed);
-        if (refused != null) {
-            answer.accept(refused);
+        Refused rejection = objection(request, agreed);
+        if (rejection != null) {
+            answer.accept(rejection);
         } else if (agreed.membership().states().containsKey(request.member().id())) {
             welcome(request, answer);
         } else {
@@ -189,7 +189,7 @@ public final class Admission {
                                     + "; choose another id");
         }
         Refused taken = addressTaken(request, agreed);
-        return taken != null ? taken : changeUnderWay(agreed);
+        return taken != null ? taken : changeInProgress(agreed);
     }
 
     private static @Nullable Refused addressTaken(JoinRequest request, AgreedState agreed) {
@@ -203,7 +203,7 @@ public final class Admission {
         return null;
     }
 
-    private static @Nullable Refused changeUnderWay(AgreedState agreed) {
+    private static @Nullable Refused changeInProgress(AgreedState agreed) {
         Undertaking change = agreed.membership().undertaking();
         return change == null
                 ? null

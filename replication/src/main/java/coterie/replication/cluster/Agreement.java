@@ -52,7 +52,7 @@ public final class Agreement {
 
     /**
      * The most inputs of which the consequences wait for the disk. Beyond them time stands still
-     * for the protocol, messages are lost, as they may be, and proposals are refused.
+     * for the protocol, messages are lost, as they may be, and proposals are rejected.
      */
     static final int MAX_WAITING = 1_024;
 
@@ -182,7 +182,7 @@ public final class Agreement {
         }
     }
 
-    /** The folder is older than what this node has done: see {@link ReplicatedLog#forgot}. */
+    /** The directory is older than what this node has done: see {@link ReplicatedLog#forgot}. */
     public void forgot() {
         accept(log.forgot(environment.nanos()));
     }
@@ -199,9 +199,9 @@ public final class Agreement {
             return;
         }
         ProposalId id = log.nextId();
-        long patienceNanos = timeoutNanos + GRACE_TICKS * log.tickNanos();
+        long waitNanos = timeoutNanos + GRACE_TICKS * log.tickNanos();
         Environment.Timer deadline =
-                environment.after(patienceNanos, () -> answer(id, new Decision.Unknown()));
+                environment.after(waitNanos, () -> answer(id, new Decision.Unknown()));
         asked.put(id, new Asked(listener, deadline));
         Entry entry = new Entry.Command(id, Bytes.copyOf(AgreedCodec.encode(command)));
         accept(log.propose(entry, timeoutNanos, environment.nanos()));
@@ -350,8 +350,8 @@ public final class Agreement {
                     answer(
                             ineffective.id(),
                             new Decision.NotAgreed("it arrived too late to take effect"));
-            case ProposalOutcome.Refused refused ->
-                    answer(refused.id(), new Decision.NotAgreed(reason(refused.cause())));
+            case ProposalOutcome.Refused rejection ->
+                    answer(rejection.id(), new Decision.NotAgreed(reason(rejection.cause())));
             case ProposalOutcome.Unknown unknown -> answer(unknown.id(), new Decision.Unknown());
             case Notice.LeadershipConfirmed leads -> {
                 confirmedNanos = leads.sinceNanos();

@@ -17,7 +17,7 @@ public interface ClusterChanges {
     void propose(Command command, long timeoutNanos, Consumer<Decision> listener);
 
     /** Who agrees, as far as this node knows. */
-    AgreementView agreement();
+    AgreementView metadataLog();
 
     /**
      * Whether commands may be proposed that version 0.2.0 would skip.

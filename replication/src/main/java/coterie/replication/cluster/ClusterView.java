@@ -49,10 +49,10 @@ public interface ClusterView {
     Epoch highestEpochHeard();
 
     /**
-     * How far all members are together with the change of the ring under way, as the one that leads
-     * told last: what is left to fetch, to hand over and to drop, the keys and bytes done, and what
-     * runs now, {@link coterie.replication.message.LeaseGrant#MAX_RUNNING} transfers at most. Null
-     * if it has told nothing yet; it may have told it of an earlier epoch.
+     * How far all members are together with the change of the ring in progress, as the one that
+     * leads told last: what is left to fetch, to hand over and to drop, the keys and bytes done,
+     * and what runs now, {@link coterie.replication.message.LeaseGrant#MAX_RUNNING} transfers at
+     * most. Null if it has told nothing yet; it may have told it of an earlier epoch.
      */
     default @Nullable TransferStatus progress() {
         return null;

@@ -23,13 +23,13 @@ import org.jspecify.annotations.Nullable;
 public final class DiskRegistration implements DiskRegistry {
 
     /** How long one attempt lasts. */
-    private static final long PATIENCE_NANOS = 5_000_000_000L;
+    private static final long TIMEOUT_NANOS = 5_000_000_000L;
 
     private static final long POLL_NANOS = 250_000_000L;
     private static final Backoff RETRIES = new Backoff(500_000_000L, 20_000_000_000L);
 
     private final NodeId self;
-    private final Agreement agreement;
+    private final Agreement metadataLog;
     private final Environment environment;
     private final int copies;
     private final BooleanSupplier allUnderstand;
@@ -46,16 +46,16 @@ public final class DiskRegistration implements DiskRegistry {
      */
     public DiskRegistration(
             NodeId self,
-            Agreement agreement,
+            Agreement metadataLog,
             Environment environment,
             int copies,
             BooleanSupplier allUnderstand) {
         this.self = self;
-        this.agreement = agreement;
+        this.metadataLog = metadataLog;
         this.environment = environment;
         this.copies = copies;
         this.allUnderstand = allUnderstand;
-        agreement.follow(_ -> agreed());
+        metadataLog.follow(_ -> agreed());
     }
 
     @Override
@@ -76,13 +76,13 @@ public final class DiskRegistration implements DiskRegistry {
     /** Whether the log has the very disk that this node has. */
     boolean isRegistered() {
         Long mine = disk;
-        AgreedState state = agreement.state();
+        AgreedState state = metadataLog.state();
         Disk agreed = state == null ? null : state.strong().disks().get(self);
         return mine != null && agreed != null && agreed.id() == mine;
     }
 
     private boolean areCopiesAgreed() {
-        AgreedState state = agreement.state();
+        AgreedState state = metadataLog.state();
         return state != null && state.strong().areAgreed();
     }
 
@@ -103,12 +103,12 @@ public final class DiskRegistration implements DiskRegistry {
 
     private @Nullable Command due() {
         Long mine = disk;
-        AgreedState state = agreement.state();
+        AgreedState state = metadataLog.state();
         if (mine == null || state == null || !state.membership().states().containsKey(self)) {
             return null;
         }
         if (!state.strong().areAgreed()) {
-            boolean isOwnTask = isWanted || self.equals(agreement.view().leader());
+            boolean isOwnTask = isWanted || self.equals(metadataLog.view().leader());
             return isOwnTask && allUnderstand.getAsBoolean()
                     ? new Command.SetStrongCopies(copies)
                     : null;
@@ -121,7 +121,7 @@ public final class DiskRegistration implements DiskRegistry {
         Command command = due();
         if (command != null && !command.equals(attempted)) {
             attempted = command;
-            agreement.propose(command, PATIENCE_NANOS, _ -> attemptLater());
+            metadataLog.propose(command, TIMEOUT_NANOS, _ -> attemptLater());
         }
     }
 

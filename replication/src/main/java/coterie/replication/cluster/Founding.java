@@ -16,18 +16,18 @@ public final class Founding {
     /**
      * The log's beginning, the same for all founders who were told the same.
      *
-     * @param founding the state before the first command
-     * @param mostVoters an odd number
+     * @param initial the state before the first command
+     * @param maxVoters an odd number
      */
-    public static Snapshot snapshot(AgreedState founding, int mostVoters) {
-        List<NodeId> founders = List.copyOf(founding.membership().states().keySet());
-        Bytes state = Bytes.copyOf(AgreedCodec.encode(founding));
-        return Snapshot.founding(Voters.founding(voters(founders, mostVoters)), state);
+    public static Snapshot snapshot(AgreedState initial, int maxVoters) {
+        List<NodeId> initialMembers = List.copyOf(initial.membership().states().keySet());
+        Bytes state = Bytes.copyOf(AgreedCodec.encode(initial));
+        return Snapshot.initial(Voters.initial(voters(initialMembers, maxVoters)), state);
     }
 
     /** The largest odd number of them, up to the most; an even one bears no more failures. */
-    static List<NodeId> voters(List<NodeId> founders, int most) {
-        int count = Math.min(most, founders.size());
-        return founders.subList(0, count % 2 == 0 ? count - 1 : count);
+    static List<NodeId> voters(List<NodeId> initialMembers, int most) {
+        int count = Math.min(most, initialMembers.size());
+        return initialMembers.subList(0, count % 2 == 0 ? count - 1 : count);
     }
 }

@@ -25,11 +25,11 @@ public sealed interface JoinAnswer {
     enum Reason {
         /** A reason that this version does not know. */
         OTHER(0),
-        /** The question makes no sense. */
+        /** The request makes no sense. */
         MALFORMED(1),
         /** Members of this cluster speak or store in other formats. */
         OTHER_FORMAT(2),
-        /** The data folder of whoever asks belongs to another cluster. */
+        /** The data directory of whoever asks belongs to another cluster. */
         OTHER_CLUSTER(3),
         /** A member has that id, at another address. */
         ID_IN_USE(4),
@@ -37,9 +37,9 @@ public sealed interface JoinAnswer {
         ID_USED_BEFORE(5),
         /** A member is found at that address. */
         ADDRESS_IN_USE(6),
-        /** Another change of the ring is under way; it can be asked again after that. */
+        /** Another change of the ring is in progress; it can be asked again after that. */
         CHANGE_UNDER_WAY(7),
-        /** No majority of the voters has agreed in time; the same question can be asked again. */
+        /** No majority of the voters has agreed in time; the same request can be asked again. */
         NOT_AGREED(8),
         /** The cluster does not grant it, as the member to be replaced is none. */
         REJECTED(9);
@@ -63,7 +63,7 @@ public sealed interface JoinAnswer {
             return OTHER;
         }
 
-        /** Whether the same question may be answered otherwise soon. */
+        /** Whether the same request may be answered otherwise soon. */
         public boolean mayPass() {
             return this == CHANGE_UNDER_WAY || this == NOT_AGREED;
         }

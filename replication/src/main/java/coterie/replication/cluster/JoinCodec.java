@@ -25,7 +25,7 @@ public final class JoinCodec {
     /** The version of the layouts. Another one is not understood. */
     static final int FORMAT = 1;
 
-    /** The most characters of a refusal's words. */
+    /** The most characters of a rejection's words. */
     static final int MAX_DETAIL_LENGTH = 1_000;
 
     private static final int JOINED = 1;
@@ -100,10 +100,10 @@ public final class JoinCodec {
                 out.text(joined.cluster().value());
                 PaxosCodec.encode(joined.log(), out);
             }
-            case Refused refused -> {
-                String detail = refused.detail();
+            case Refused rejected -> {
+                String detail = rejected.detail();
                 out.u8(REFUSED);
-                out.u8(refused.reason().code());
+                out.u8(rejected.reason().code());
                 out.text(detail.substring(0, Math.min(detail.length(), MAX_DETAIL_LENGTH)));
             }
         }

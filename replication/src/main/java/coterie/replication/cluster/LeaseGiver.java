@@ -44,13 +44,11 @@ final class LeaseGiver {
         this.book = new LeaseBook(term, nowNanos);
     }
 
-    /**
-     * A member reports. One question of each waits, and the newest of those that come meanwhile.
-     */
+    /** A member reports. One request of each waits, and the newest of those that come meanwhile. */
     void heard(NodeId member, RingReport report, long nowNanos) {
-        Question question = new Question(report, nowNanos);
-        if (waiting.putIfAbsent(member, question) != null) {
-            later.put(member, question);
+        Question request = new Question(report, nowNanos);
+        if (waiting.putIfAbsent(member, request) != null) {
+            later.put(member, request);
         }
     }
 
@@ -78,15 +76,15 @@ final class LeaseGiver {
         transfers.keySet().retainAll(members);
         book.retain(members, notice.sinceNanos());
         SortedMap<NodeId, Question> due = takeHeardUntil(notice.sinceNanos());
-        due.forEach((member, question) -> note(member, question, membership.epoch()));
+        due.forEach((member, request) -> note(member, request, membership.epoch()));
         if (mayPass(membership, notice.sinceNanos(), knownSinceNanos)) {
             allHaveCome = membership.epoch();
         }
         TransferStatus together = together(membership);
         List<Answer> answers = new ArrayList<>();
-        due.forEach((member, question) -> {
-            boolean given = hasCome(question, membership.epoch());
-            long number = question.report().number();
+        due.forEach((member, request) -> {
+            boolean given = hasCome(request, membership.epoch());
+            long number = request.report().number();
             answers.add(
                     new Answer(
                             member,
@@ -97,9 +95,9 @@ final class LeaseGiver {
 
     private SortedMap<NodeId, Question> takeHeardUntil(long nanos) {
         SortedMap<NodeId, Question> due = new TreeMap<>();
-        waiting.forEach((member, question) -> {
-            if (nanos - question.heardAtNanos() >= 0) {
-                due.put(member, question);
+        waiting.forEach((member, request) -> {
+            if (nanos - request.heardAtNanos() >= 0) {
+                due.put(member, request);
             }
         });
         for (NodeId member : due.keySet()) {
@@ -113,15 +111,15 @@ final class LeaseGiver {
     }
 
     /** Noted before it is given. */
-    private void note(NodeId member, Question question, Epoch newest) {
-        transfers.put(member, question.report().transfers());
-        if (hasCome(question, newest)) {
-            book.asked(member, question.report().epoch(), question.heardAtNanos());
+    private void note(NodeId member, Question request, Epoch newest) {
+        transfers.put(member, request.report().transfers());
+        if (hasCome(request, newest)) {
+            book.asked(member, request.report().epoch(), request.heardAtNanos());
         }
     }
 
-    private static boolean hasCome(Question question, Epoch newest) {
-        return question.report().epoch().compareTo(newest) >= 0;
+    private static boolean hasCome(Question request, Epoch newest) {
+        return request.report().epoch().compareTo(newest) >= 0;
     }
 
     /**

@@ -20,12 +20,12 @@ import org.jspecify.annotations.Nullable;
 final class LeaseRenewal {
 
     /** How long it is silent at least. */
-    static final long LEAST_PAUSE_NANOS = 100_000_000L;
+    static final long MIN_PAUSE_NANOS = 100_000_000L;
 
     /** How long it is silent at most while the ring changes. */
     static final long BUSY_PAUSE_NANOS = 1_000_000_000L;
 
-    /** The most questions of which the answers are awaited; older ones are given up. */
+    /** The most requests of which the answers are awaited; older ones are given up. */
     static final int MAX_OPEN = 16;
 
     private final LeaseTerm term;
@@ -83,7 +83,7 @@ final class LeaseRenewal {
         long pauseNanos =
                 isChanging ? Math.min(BUSY_PAUSE_NANOS, term.renewalNanos()) : term.renewalNanos();
         return silentNanos >= pauseNanos
-                || (silentNanos >= LEAST_PAUSE_NANOS && told.isOutdated(leader, transfers));
+                || (silentNanos >= MIN_PAUSE_NANOS && told.isOutdated(leader, transfers));
     }
 
     /** Requests that were made under the old term no longer count. */
@@ -96,7 +96,7 @@ final class LeaseRenewal {
     /**
      * An answer has come.
      *
-     * @return whether it is one, to a question of this life of the node
+     * @return whether it is one, to a request of this life of the node
      */
     boolean answered(LeaseGrant grant) {
         Long asked = askedAtNanos.remove(grant.number());

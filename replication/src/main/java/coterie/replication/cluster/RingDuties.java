@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 public final class RingDuties {
 
     /** How often it is looked whether something is to be done. */
-    private static final long TICK_NANOS = LeaseRenewal.LEAST_PAUSE_NANOS;
+    private static final long TICK_NANOS = LeaseRenewal.MIN_PAUSE_NANOS;
 
     /** At rest it is looked so often in a lease's term, which is enough to renew it in time. */
     private static final int RESTING_TICKS_PER_TERM = 20;
@@ -44,10 +44,10 @@ public final class RingDuties {
     private static final long PROPOSAL_NANOS = 5_000_000_000L;
 
     private final NodeId self;
-    private final Agreement agreement;
+    private final Agreement metadataLog;
     private final RingPort port;
     private final Environment environment;
-    private final int mostVoters;
+    private final int maxVoters;
     private final LeaseTerm term;
     private final Lease lease;
     private final LeaseRenewal renewal;
@@ -64,22 +64,22 @@ public final class RingDuties {
     private long epochSinceNanos;
     private volatile @Nullable TransferStatus progress;
     private volatile SortedMap<NodeId, Long> silentNanos = Collections.emptySortedMap();
-    private volatile boolean isFounding;
+    private volatile boolean isBootstrapping;
 
     /** Before the agreement's start. */
     public RingDuties(
             NodeId self,
-            Agreement agreement,
+            Agreement metadataLog,
             RingPort port,
             Environment environment,
             RingSettings settings) {
         long nowNanos = environment.nanos();
         this.term = new LeaseTerm(settings.leaseNanos());
         this.self = self;
-        this.agreement = agreement;
+        this.metadataLog = metadataLog;
         this.port = port;
         this.environment = environment;
-        this.mostVoters = settings.voters();
+        this.maxVoters = settings.voters();
         this.lease = new Lease(term, nowNanos);
         this.renewal = new LeaseRenewal(term, lease, environment.random());
         CopiesToMake toMake = new CopiesToMake();
@@ -90,15 +90,15 @@ public final class RingDuties {
         this.ticker = new Ticker(environment, TICK_NANOS, restingNanos, this::isAtRest, this::tick);
         this.votersProposedNanos = nowNanos - PROPOSAL_NANOS;
         this.epochSinceNanos = nowNanos;
-        AgreedState known = agreement.state();
+        AgreedState known = metadataLog.state();
         term.adopt(known == null ? null : known.lease());
         this.epoch = known == null ? null : known.membership().epoch();
-        this.isFounding =
+        this.isBootstrapping =
                 known != null
                         && known.membership().states().containsKey(self)
-                        && !LogSlot.FIRST.isBefore(agreement.next());
-        agreement.follow(this::agreed);
-        agreement.whenConfirmed(this::confirmed);
+                        && !LogSlot.FIRST.isBefore(metadataLog.next());
+        metadataLog.follow(this::agreed);
+        metadataLog.whenConfirmed(this::confirmed);
     }
 
     /** Begins. */
@@ -119,13 +119,13 @@ public final class RingDuties {
      *
      * <p>Founders agree on nothing before they have met, and are to serve what they can until then.
      * So a founder that lost its disk, and reaches nobody who knows better, answers by the founding
-     * ring. What it says itself does not count, and members refuse its epoch; what is left is a
+     * ring. What it says itself does not count, and members reject its epoch; what is left is a
      * write of N = 1, or one of which most replicas have lost their disks.
      *
      * @param nowNanos by the clock of the first shard
      */
     public boolean mayServeStrict(long nowNanos) {
-        return isFounding || lease.isValid(nowNanos);
+        return isBootstrapping || lease.isValid(nowNanos);
     }
 
     /** Whether this node has a lease. From any thread. */
@@ -134,8 +134,8 @@ public final class RingDuties {
     }
 
     /**
-     * How far all members are together with the change under way, as the leader told last; or null
-     * if it has not. From any thread.
+     * How far all members are together with the change in progress, as the leader told last; or
+     * null if it has not. From any thread.
      */
     public @Nullable TransferStatus progress() {
         return progress;
@@ -156,7 +156,7 @@ public final class RingDuties {
         if (!state.membership().epoch().equals(epoch)) {
             epoch = state.membership().epoch();
             epochSinceNanos = environment.nanos();
-            isFounding = false;
+            isBootstrapping = false;
         }
         ticker.stir();
     }
@@ -167,7 +167,7 @@ public final class RingDuties {
     }
 
     private boolean isAtRest() {
-        AgreedState state = agreement.state();
+        AgreedState state = metadataLog.state();
         return state != null
                 // The cluster's lease may be much shorter than the one that the ticker was made
                 // for.
@@ -182,7 +182,7 @@ public final class RingDuties {
     }
 
     private void watch() {
-        AgreedState state = agreement.state();
+        AgreedState state = metadataLog.state();
         if (state != null) {
             Set<NodeId> members = state.membership().states().keySet();
             unreachableSince.keySet().retainAll(members);
@@ -206,8 +206,8 @@ public final class RingDuties {
 
     /** Tells the leader how far this node is, if it is time. */
     private void report() {
-        AgreedState state = agreement.state();
-        NodeId leader = agreement.view().leader();
+        AgreedState state = metadataLog.state();
+        NodeId leader = metadataLog.view().leader();
         TransferStatus transfers = port.transfers();
         if (state == null || leader == null || transfers == null) {
             return;
@@ -215,9 +215,9 @@ public final class RingDuties {
         RingReport report =
                 renewal.due(leader, transfers, isBusy(state.membership()), environment.nanos());
         if (report != null) {
-            if (!agreement.voters().contains(self)) {
-                // The question tells the incarnation under which this node could be given a seat.
-                agreement.catchUp(leader);
+            if (!metadataLog.voters().contains(self)) {
+                // The request tells the incarnation under which this node could be given a seat.
+                metadataLog.catchUp(leader);
             }
             environment.send(leader, report);
         }
@@ -225,21 +225,21 @@ public final class RingDuties {
 
     /** A member, or this node itself, takes this node for the leader. */
     public void received(NodeId from, RingReport report) {
-        AgreedState state = agreement.state();
+        AgreedState state = metadataLog.state();
         if (state != null && state.membership().states().containsKey(from)) {
             giver.heard(from, report, environment.nanos());
             reportedNanos.put(from, environment.nanos());
-            agreement.confirm();
+            metadataLog.confirm();
         }
     }
 
     /** The leader has answered. */
     public void received(NodeId from, LeaseGrant grant) {
         if (renewal.answered(grant)) {
-            isFounding &= !grant.given();
+            isBootstrapping &= !grant.given();
             progress = grant.transfers();
-            if (agreement.next().isBefore(grant.next())) {
-                agreement.catchUp(from);
+            if (metadataLog.next().isBefore(grant.next())) {
+                metadataLog.catchUp(from);
             }
             port.mayFetch(grant.allHaveCome());
             report();
@@ -247,7 +247,7 @@ public final class RingDuties {
     }
 
     private void confirmed(Notice.LeadershipConfirmed notice) {
-        AgreedState state = agreement.state();
+        AgreedState state = metadataLog.state();
         if (state == null) {
             return;
         }
@@ -264,7 +264,7 @@ public final class RingDuties {
         Command setLease = term.due(state, hasPassed);
         if (command != null && isDue) {
             propose(command);
-        } else if (setLease != null && agreement.mayUseNewestFormat(List.of())) {
+        } else if (setLease != null && metadataLog.mayUseNewestFormat(List.of())) {
             propose(setLease);
         }
         seeToVoters(membership);
@@ -273,7 +273,7 @@ public final class RingDuties {
     private void propose(Command command) {
         if (!isProposing) {
             isProposing = true;
-            agreement.propose(command, PROPOSAL_NANOS, _ -> isProposing = false);
+            metadataLog.propose(command, PROPOSAL_NANOS, _ -> isProposing = false);
         }
     }
 
@@ -291,9 +291,9 @@ public final class RingDuties {
             case BEGIN ->
                     change.isCancelled()
                             && newcomer != null
-                            && agreement.voters().contains(newcomer);
+                            && metadataLog.voters().contains(newcomer);
             case SWITCH ->
-                    change.change().departing().stream().anyMatch(agreement.voters()::contains);
+                    change.change().departing().stream().anyMatch(metadataLog.voters()::contains);
         };
     }
 
@@ -302,10 +302,10 @@ public final class RingDuties {
         if (nowNanos - votersProposedNanos < PROPOSAL_NANOS) {
             return;
         }
-        Voters better = VoterUpkeep.better(membership, agreement.voters(), mostVoters, outlook);
+        Voters better = VoterUpkeep.better(membership, metadataLog.voters(), maxVoters, outlook);
         if (better != null) {
             votersProposedNanos = nowNanos;
-            agreement.proposeVoters(better, PROPOSAL_NANOS);
+            metadataLog.proposeVoters(better, PROPOSAL_NANOS);
         }
     }
 
@@ -315,7 +315,7 @@ public final class RingDuties {
         @Override
         public boolean isLost(NodeId member) {
             Long since = unreachableSince.get(member);
-            return since != null && environment.nanos() - since > VoterUpkeep.PATIENCE_NANOS;
+            return since != null && environment.nanos() - since > VoterUpkeep.TIMEOUT_NANOS;
         }
 
         @Override
@@ -330,7 +330,7 @@ public final class RingDuties {
         @Override
         public long incarnationOf(NodeId member) {
             return reportedNanos.containsKey(member)
-                    ? agreement.incarnationOf(member)
+                    ? metadataLog.incarnationOf(member)
                     : Voters.UNKNOWN;
         }
     }

@@ -10,7 +10,7 @@ public interface RingPort {
 
     /**
      * How far all shards of the node are together, at the epoch by which all of them go, each
-     * request that is under way among them; or null while they pass from one to another.
+     * request that is in progress among them; or null while they pass from one to another.
      */
     @Nullable TransferStatus transfers();
 

@@ -13,7 +13,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /** Records in the cluster metadata what only a starting node knows. Runs on the first shard. */
-public record StartupProposals(NodeId self, Agreement agreement, Environment environment) {
+public record StartupProposals(NodeId self, Agreement metadataLog, Environment environment) {
 
     private static final long TIMEOUT_NANOS = 20_000_000_000L;
 
@@ -47,19 +47,19 @@ public record StartupProposals(NodeId self, Agreement agreement, Environment env
         propose(
                 new Command.Identify(random),
                 state -> state.id() != null,
-                _ -> self.equals(agreement.view().leader()) && allSupportIt.getAsBoolean());
+                _ -> self.equals(metadataLog.view().leader()) && allSupportIt.getAsBoolean());
     }
 
     private void propose(
             Command command, Predicate<AgreedState> isDone, Predicate<AgreedState> isPossible) {
-        AgreedState state = Objects.requireNonNull(agreement.state());
+        AgreedState state = Objects.requireNonNull(metadataLog.state());
         if (isDone.test(state)) {
             return;
         }
         long pause = PAUSE.nanos(0, environment.random());
         Runnable again = () -> propose(command, isDone, isPossible);
         if (isPossible.test(state)) {
-            agreement.propose(
+            metadataLog.propose(
                     command,
                     TIMEOUT_NANOS,
                     decision ->

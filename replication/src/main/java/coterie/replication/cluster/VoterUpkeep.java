@@ -23,12 +23,12 @@ import org.jspecify.annotations.Nullable;
 final class VoterUpkeep {
 
     /** How long a voter may be out of reach before another takes its place, if there is one. */
-    static final long PATIENCE_NANOS = 30_000_000_000L;
+    static final long TIMEOUT_NANOS = 30_000_000_000L;
 
     /** This node's view of the members. */
     interface Outlook {
 
-        /** Whether the member was out of reach for longer than {@link #PATIENCE_NANOS}. */
+        /** Whether the member was out of reach for longer than {@link #TIMEOUT_NANOS}. */
         boolean isLost(NodeId member);
 
         /** Whether it is in reach now. */
@@ -56,7 +56,7 @@ final class VoterUpkeep {
      */
     static @Nullable Voters better(
             Membership membership, Voters present, int most, Outlook outlook) {
-        if (present.isFounding()) {
+        if (present.isBootstrapping()) {
             return null;
         }
         Voters after = new VoterUpkeep(membership, present, outlook).chosen(most);

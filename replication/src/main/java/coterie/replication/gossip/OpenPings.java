@@ -12,7 +12,7 @@ final class OpenPings {
     /** The most of them. */
     static final int LIMIT = 256;
 
-    private final long patienceNanos;
+    private final long timeoutNanos;
     private final Map<Long, Sent> open = new LinkedHashMap<>();
 
     /** The request of another node on whose behalf a ping was sent. */
@@ -22,16 +22,16 @@ final class OpenPings {
     record Sent(Standing target, long atNanos, @Nullable Errand errand) {}
 
     /**
-     * @param patienceNanos after which an answer is of no use any more
+     * @param timeoutNanos after which an answer is of no use any more
      */
-    OpenPings(long patienceNanos) {
-        this.patienceNanos = patienceNanos;
+    OpenPings(long timeoutNanos) {
+        this.timeoutNanos = timeoutNanos;
     }
 
     /** Whether there is room for one more, after the oldest ones were given up. */
     boolean hasRoom(long nowNanos) {
         Iterator<Sent> oldest = open.values().iterator();
-        while (oldest.hasNext() && nowNanos - oldest.next().atNanos() > patienceNanos) {
+        while (oldest.hasNext() && nowNanos - oldest.next().atNanos() > timeoutNanos) {
             oldest.remove();
         }
         return open.size() < LIMIT;

@@ -69,7 +69,7 @@ final class ProbeOrder {
         int start = order.isEmpty() ? 0 : random.nextInt(order.size());
         for (int i = 0; i < order.size() && chosen.size() < count; i++) {
             Standing standing = order.get((start + i) % order.size());
-            if (standing != but && standing.isSound()) {
+            if (standing != but && standing.isIntact()) {
                 chosen.add(standing);
             }
         }

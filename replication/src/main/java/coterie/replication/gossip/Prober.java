@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class Prober {
 
     /** How many intervals a late answer may be of use: as far as bad health stretches one. */
-    private static final int PATIENCE_INTERVALS = 1 + GossipSettings.WORST_HEALTH;
+    private static final int TIMEOUT_INTERVALS = 1 + GossipSettings.WORST_HEALTH;
 
     /** A relay says after so many tenths of the time for a direct probe that it got no answer. */
     private static final int NACK_TENTHS = 8;
@@ -54,7 +54,7 @@ final class Prober {
         this.standings = standings;
         this.health = health;
         this.order = new ProbeOrder(standings.others(), port.random());
-        this.pings = new OpenPings(PATIENCE_INTERVALS * settings.probeIntervalNanos());
+        this.pings = new OpenPings(TIMEOUT_INTERVALS * settings.probeIntervalNanos());
         // Ids of this process must not be taken for those of its predecessor.
         this.sequence = port.random().nextLong() >>> (Message.SHARD_BITS + 2);
     }

@@ -84,14 +84,14 @@ final class RumourQueue {
         int left = maxBytes;
         if (first != null) {
             told.add(first);
-            left -= mostBytes(first);
+            left -= maxBytes(first);
         }
         int[] taken = new int[byTellings.size()];
         boolean full = false;
         for (int level = 0; level < taken.length && !full; level++) {
             for (Rumour next : byTellings.get(level)) {
                 boolean repeats = next.equals(first);
-                int bytes = repeats ? 0 : mostBytes(next);
+                int bytes = repeats ? 0 : maxBytes(next);
                 if (bytes > left) {
                     full = true;
                     break;
@@ -129,7 +129,7 @@ final class RumourQueue {
     }
 
     /** How many bytes a rumour takes in a message, at most: a state, two names, a number. */
-    static int mostBytes(Rumour rumour) {
+    static int maxBytes(Rumour rumour) {
         int incarnation =
                 Math.ceilDiv(Long.SIZE - Long.numberOfLeadingZeros(rumour.incarnation() | 1), 7);
         int by = rumour.state() == Rumour.State.ALIVE ? 0 : 1 + rumour.by().value().length();

@@ -51,7 +51,7 @@ final class Standing {
     }
 
     /** Whether nothing bad is known of the member. */
-    boolean isSound() {
+    boolean isIntact() {
         return rumour.state() == Rumour.State.ALIVE && !lost;
     }
 

@@ -28,7 +28,7 @@ public final class HintDelivery {
     }
 
     private final class Attempts {
-        private boolean underWay;
+        private boolean inProgress;
         private int failures;
         private long notBeforeNanos = shard.environment().nanos();
 
@@ -73,10 +73,10 @@ public final class HintDelivery {
             boolean inReach = shard.isInReach(count.target());
             boolean due = shard.environment().nanos() - attempts.notBeforeNanos >= 0;
             boolean isForOthers = isForOthers(count.target());
-            if (!attempts.underWay
+            if (!attempts.inProgress
                     && due
                     && (inReach || isForOthers || isTooOld(count.oldestSinceMillis()))) {
-                attempts.underWay = true;
+                attempts.inProgress = true;
                 new HintSession(shard, count.target(), inReach, well -> ended(attempts, well))
                         .start();
             }
@@ -89,7 +89,7 @@ public final class HintDelivery {
     }
 
     private void ended(Attempts attempts, boolean well) {
-        attempts.underWay = false;
+        attempts.inProgress = false;
         if (well) {
             attempts.reset();
         } else {

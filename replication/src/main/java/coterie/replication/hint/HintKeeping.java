@@ -21,7 +21,7 @@ import java.util.TreeSet;
 public final class HintKeeping {
 
     /** After which a note that was not stored is written again at the next occasion. */
-    public static final long NOTE_PATIENCE_NANOS = 5_000_000_000L;
+    public static final long NOTE_TIMEOUT_NANOS = 5_000_000_000L;
 
     private final ShardContext shard;
     private final Set<Owed> noting = new TreeSet<>();
@@ -55,7 +55,7 @@ public final class HintKeeping {
         if (noting.add(owed)) {
             shard.happened(Event.HINT_MISSED);
             shard.engine().change(new OwedChange.Note(owed), () -> noting.remove(owed));
-            shard.environment().after(NOTE_PATIENCE_NANOS, () -> noting.remove(owed));
+            shard.environment().after(NOTE_TIMEOUT_NANOS, () -> noting.remove(owed));
         }
     }
 }

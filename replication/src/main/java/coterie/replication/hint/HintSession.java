@@ -70,11 +70,11 @@ final class HintSession extends Delivery<Boolean> {
 
     void start() {
         armDeadline();
-        goOn();
+        proceed();
     }
 
     @Override
-    protected void goOn() {
+    protected void proceed() {
         while (hasRoom() && !ahead.isEmpty()) {
             treat(ahead.remove());
         }
@@ -84,8 +84,8 @@ final class HintSession extends Delivery<Boolean> {
         }
         if (after != null && hasRoom()) {
             reading = true;
-            int mostHints = inReach ? PAGE_HINTS : WINDOW;
-            shard().engine().scan(new HintScan(target, after, mostHints, PAGE_BYTES), this::read);
+            int maxHints = inReach ? PAGE_HINTS : WINDOW;
+            shard().engine().scan(new HintScan(target, after, maxHints, PAGE_BYTES), this::read);
         } else if (after == null && isIdle()) {
             finish(!leftOver);
         }
@@ -99,7 +99,7 @@ final class HintSession extends Delivery<Boolean> {
         }
         ahead.addAll(page.entries());
         resumeAfter = page.resumeAfter();
-        goOn();
+        proceed();
     }
 
     /** Each hint that was read is charged once, whatever becomes of it. */

@@ -45,8 +45,8 @@ import java.util.stream.Collectors;
  */
 public final class MissedHints {
 
-    /** The most questions of one shard under way. */
-    static final int MAX_QUESTIONS = 64;
+    /** The most requests of one shard in progress. */
+    static final int MAX_REQUESTS = 64;
 
     static final long TIMEOUT_NANOS = 2_000_000_000L;
 
@@ -71,7 +71,7 @@ public final class MissedHints {
      */
     private record Since(long commit, long nanos) {}
 
-    /** Asks all targets in reach how things stand, unless that is under way. */
+    /** Asks all targets in reach how things stand, unless that is in progress. */
     public void pursue() {
         // In this order: a hint that was kept before the note then stands among the hints.
         SortedMap<Owed, Long> owed = shard.engine().owed();
@@ -99,7 +99,7 @@ public final class MissedHints {
         if (due.isEmpty()) {
             due.addAll(proven.keySet());
         }
-        goOn();
+        proceed();
     }
 
     /** A record of the partition is damaged: what was proven may have rested on it. */
@@ -121,8 +121,8 @@ public final class MissedHints {
         due.clear();
     }
 
-    private void goOn() {
-        while (outstanding < MAX_QUESTIONS && !due.isEmpty()) {
+    private void proceed() {
+        while (outstanding < MAX_REQUESTS && !due.isEmpty()) {
             Owed missed = due.remove();
             Since since = proven.get(missed);
             if (since != null && shard.isInReach(missed.peer())) {
@@ -138,7 +138,7 @@ public final class MissedHints {
             shard.happened(Event.MISSED_HINT_MADE_GOOD);
             shard.engine().change(new OwedChange.Settle(missed, since.commit()), () -> {});
         }
-        goOn();
+        proceed();
     }
 
     private void ask(Owed missed, Since since) {

@@ -40,7 +40,7 @@ final class RerouteHint extends Delivery<RerouteHint> {
     private final List<NodeId> before;
     private final SortedSet<NodeId> taken = new TreeSet<>();
     private boolean isBegun;
-    private boolean isRefused;
+    private boolean isRejected;
     private long pauseNanos;
 
     /**
@@ -64,7 +64,7 @@ final class RerouteHint extends Delivery<RerouteHint> {
     /** Whether the hint has done its work. */
     boolean isDone() {
         return isIdle()
-                && !isRefused
+                && !isRejected
                 && taken.stream().anyMatch(now::contains)
                 && (before.isEmpty()
                         || taken.stream().anyMatch(before::contains)
@@ -104,20 +104,20 @@ final class RerouteHint extends Delivery<RerouteHint> {
             }
         }
         if (away.size() < holders.size()) {
-            away.forEach(this::owe);
+            away.forEach(this::notePendingRepair);
         }
         isBegun = true;
-        goOn();
+        proceed();
     }
 
     private void taken(NodeId holder, boolean isHeld) {
-        isRefused |= !isHeld;
+        isRejected |= !isHeld;
         if (isHeld) {
             taken.add(holder);
         }
     }
 
-    private void owe(NodeId primary) {
+    private void notePendingRepair(NodeId primary) {
         PartitionId partition = shard().rings().partitionOf(key);
         Owed owed = new Owed(partition, primary, Owed.Reason.MISSED_HINT);
         Consumer<Boolean> noted = begin(0, _ -> {});
@@ -125,7 +125,7 @@ final class RerouteHint extends Delivery<RerouteHint> {
     }
 
     @Override
-    protected void goOn() {
+    protected void proceed() {
         if (isBegun && isIdle()) {
             finish(this);
         }

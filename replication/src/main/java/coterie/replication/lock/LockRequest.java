@@ -13,22 +13,22 @@ public sealed interface LockRequest {
      *
      * @param owner tells others who holds it, and decides nothing
      * @param ttl after which others may take the lock, unless it is renewed
-     * @param patience how long to wait for a lock that is held
+     * @param maxWait how long to wait for a lock that is held
      */
-    record Take(LockName name, String owner, Duration ttl, Duration patience)
+    record Take(LockName name, String owner, Duration ttl, Duration maxWait)
             implements LockRequest {
 
         /** The most characters of an owner. */
         public static final int MAX_OWNER_LENGTH = 200;
 
         /** The shortest time for which a lock can be had. */
-        public static final Duration LEAST_TTL = Duration.ofSeconds(1);
+        public static final Duration MIN_TTL = Duration.ofSeconds(1);
 
         /** The longest time for which a lock can be had. */
         public static final Duration MAX_TTL = Duration.ofHours(1);
 
         /** The longest wait; whoever wants to wait longer asks again. */
-        public static final Duration MAX_PATIENCE = Duration.ofSeconds(50);
+        public static final Duration MAX_WAIT = Duration.ofSeconds(50);
     }
 
     /** Asks who holds the lock. */

@@ -27,7 +27,7 @@ public final class Locks {
     public static final int MAX_WAITING = 1_000;
 
     private static final Backoff PAUSES = new Backoff(50_000_000L, 1_000_000_000L);
-    private static final long LEAST_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long MIN_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final LockPort port;
     private final Sightings sightings = new Sightings();
@@ -86,7 +86,7 @@ public final class Locks {
             this.isWanted = isWanted;
             this.listener = listener;
             this.waitNanos =
-                    request instanceof LockRequest.Take take ? take.patience().toNanos() : 0;
+                    request instanceof LockRequest.Take take ? take.maxWait().toNanos() : 0;
         }
 
         void look() {
@@ -101,7 +101,7 @@ public final class Locks {
                             attempt.request().name().key(),
                             change,
                             null,
-                            Math.max(half, LEAST_TIMEOUT_NANOS)),
+                            Math.max(half, MIN_TIMEOUT_NANOS)),
                     answered);
         }
 
@@ -187,7 +187,7 @@ public final class Locks {
             if ((unsettled == null && !isWaiting) || leftNanos() <= pause) {
                 end(new LockOutcome.Failed(unsettled == null ? failure : unsettled.failure()));
             } else {
-                port.after(pause, this::goOn);
+                port.after(pause, this::proceed);
             }
         }
 
@@ -203,10 +203,10 @@ public final class Locks {
             // Those that wait for the same lock see it run out at the same moment.
             long untilFree = toRunOutNanos + port.random().nextLong(PAUSES.firstNanos());
             long pause = Math.min(PAUSES.nanos(pauses++, port.random()), untilFree);
-            port.after(Math.min(pause, leftToWaitNanos()), this::goOn);
+            port.after(Math.min(pause, leftToWaitNanos()), this::proceed);
         }
 
-        private void goOn() {
+        private void proceed() {
             if (isWaiting && !isWanted.getAsBoolean()) {
                 end(LockOutcome.Abandoned.ABANDONED);
             } else {

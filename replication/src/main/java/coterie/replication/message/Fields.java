@@ -24,10 +24,10 @@ final class Fields {
     private static final int PRESENT = 1;
 
     /** A bucket, a key and a digest. */
-    private static final int LEAST_VERSION_BYTES = 4 + 2 * Long.BYTES;
+    private static final int MIN_VERSION_BYTES = 4 + 2 * Long.BYTES;
 
     /** No actors, no vector and no single dots. */
-    private static final int LEAST_CONTEXT_BYTES = 3;
+    private static final int MIN_CONTEXT_BYTES = 3;
 
     private Fields() {}
 
@@ -137,7 +137,7 @@ final class Fields {
     }
 
     static List<Expected> versions(Input in, int most) throws MalformedException {
-        int count = atMost(most, in.count(LEAST_VERSION_BYTES), "versions");
+        int count = atMost(most, in.count(MIN_VERSION_BYTES), "versions");
         List<Expected> versions = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
             versions.add(new Expected(key(in), digest(in)));
@@ -151,7 +151,7 @@ final class Fields {
     }
 
     static List<CausalContext> contexts(Input in, int most) throws MalformedException {
-        int count = atMost(most, in.count(LEAST_CONTEXT_BYTES), "contexts");
+        int count = atMost(most, in.count(MIN_CONTEXT_BYTES), "contexts");
         List<CausalContext> contexts = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
             contexts.add(VersionCodec.decodeContext(in));

@@ -67,7 +67,7 @@ public final class MessageCodec {
             }
             return kind < FIRST_REPLY ? new UnknownRequest(id, epoch) : new UnknownReply(id, epoch);
         } catch (IllegalArgumentException e) {
-            // The types themselves refuse what they cannot be; here that is no bug but a frame that
+            // The types themselves reject what they cannot be; here that is no bug but a frame that
             // is none.
             throw new MalformedException(String.valueOf(e.getMessage()));
         }

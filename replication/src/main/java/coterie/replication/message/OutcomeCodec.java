@@ -43,8 +43,8 @@ final class OutcomeCodec {
     private static final int CONTENDED = 12;
 
     private static final int PRESENT = 1;
-    private static final int LEAST_TARGET_BYTES = 3;
-    private static final int LEAST_REPORT_BYTES = LEAST_TARGET_BYTES + 1;
+    private static final int MIN_TARGET_BYTES = 3;
+    private static final int MIN_REPORT_BYTES = MIN_TARGET_BYTES + 1;
 
     private static final List<Failure.Outcome> OUTCOMES = List.of(Failure.Outcome.values());
     private static final List<Failure.ReplicaState> STATES = List.of(Failure.ReplicaState.values());
@@ -62,24 +62,24 @@ final class OutcomeCodec {
                 VersionCodec.encode(out, written.context());
                 encode(written.evidence(), out);
             }
-            case WriteOutcome.Refused refused -> encode(refused.reason(), out);
+            case WriteOutcome.Refused rejected -> encode(rejected.reason(), out);
             case Failure failure -> encode(failure, out);
         }
     }
 
     private static void encode(Change.Refuse reason, Output out) {
         switch (reason) {
-            case Change.TooManySiblings refused -> {
+            case Change.TooManySiblings rejected -> {
                 out.u8(TOO_MANY_SIBLINGS);
-                out.u32(refused.limit());
+                out.u32(rejected.limit());
             }
-            case Change.SiblingsTooLarge refused -> {
+            case Change.SiblingsTooLarge rejected -> {
                 out.u8(SIBLINGS_TOO_LARGE);
-                out.u64(refused.limitBytes());
+                out.u64(rejected.limitBytes());
             }
-            case Change.UnknownDots refused -> {
+            case Change.UnknownDots rejected -> {
                 out.u8(UNKNOWN_DOTS);
-                out.u64(refused.lastIssued());
+                out.u64(rejected.lastIssued());
             }
         }
     }
@@ -185,7 +185,7 @@ final class OutcomeCodec {
         int required = in.u32();
         NodeId coordinator = Fields.node(in);
         Epoch epoch = new Epoch(in.u64());
-        int count = in.count(LEAST_TARGET_BYTES);
+        int count = in.count(MIN_TARGET_BYTES);
         List<Target> replicas = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
             replicas.add(target(in));
@@ -204,7 +204,7 @@ final class OutcomeCodec {
         Failure.Outcome outcome = outcome(in.u8());
         int required = in.u32();
         int received = in.u32();
-        int count = in.count(LEAST_REPORT_BYTES);
+        int count = in.count(MIN_REPORT_BYTES);
         List<Failure.ReplicaReport> reports = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
             Target replica = target(in);

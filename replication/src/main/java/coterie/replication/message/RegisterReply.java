@@ -90,7 +90,7 @@ public sealed interface RegisterReply extends Reply {
         static final int KIND = 0xB2;
 
         /** A bucket, a key, a ballot and a state. */
-        private static final int LEAST_BYTES = 4 + 2 * (2 + Long.BYTES) + 4;
+        private static final int MIN_BYTES = 4 + 2 * (2 + Long.BYTES) + 4;
 
         public Registers {
             registers = List.copyOf(registers);
@@ -118,8 +118,7 @@ public sealed interface RegisterReply extends Reply {
         static Registers decode(long id, Epoch epoch, Input in) throws MalformedException {
             Key resumeAfter = Fields.optionalKey(in);
             int count =
-                    Fields.atMost(
-                            RegisterRequest.MAX_REGISTERS, in.count(LEAST_BYTES), "registers");
+                    Fields.atMost(RegisterRequest.MAX_REGISTERS, in.count(MIN_BYTES), "registers");
             List<Held> registers = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
                 Key key = Fields.key(in);
@@ -145,7 +144,7 @@ public sealed interface RegisterReply extends Reply {
         private static final int PRESENT = 1;
 
         /** A key, flags and a ballot. */
-        private static final int LEAST_BYTES = 2 + 1 + 2 + Long.BYTES;
+        private static final int MIN_BYTES = 2 + 1 + 2 + Long.BYTES;
 
         /**
          * @throws IllegalArgumentException where more is to follow nothing
@@ -185,8 +184,7 @@ public sealed interface RegisterReply extends Reply {
         static Listed decode(long id, Epoch epoch, Input in) throws MalformedException {
             boolean hasMore = (in.u8() & HAS_MORE) != 0;
             int count =
-                    Fields.atMost(
-                            RegisterRequest.MAX_REGISTERS, in.count(LEAST_BYTES), "registers");
+                    Fields.atMost(RegisterRequest.MAX_REGISTERS, in.count(MIN_BYTES), "registers");
             List<Entry> entries = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
                 byte[] key = Fields.bytes(in);
@@ -202,7 +200,7 @@ public sealed interface RegisterReply extends Reply {
 
         static final int KIND = 0xB4;
 
-        private static final int LEAST_KEY_BYTES = 4;
+        private static final int MIN_KEY_BYTES = 4;
 
         @Override
         public int kind() {
@@ -218,7 +216,7 @@ public sealed interface RegisterReply extends Reply {
         static Behind decode(long id, Epoch epoch, Input in) throws MalformedException {
             int count =
                     Fields.atMost(
-                            RegisterRequest.MAX_REGISTERS, in.count(LEAST_KEY_BYTES), "registers");
+                            RegisterRequest.MAX_REGISTERS, in.count(MIN_KEY_BYTES), "registers");
             List<Key> keys = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
                 keys.add(Fields.key(in));

@@ -37,7 +37,7 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
     }
 
     /** A request to an acceptor. Answered by {@link RegisterReply.Said}. */
-    record Ask(long id, Epoch epoch, Key key, Question question, int timeoutMillis)
+    record Ask(long id, Epoch epoch, Key key, Question request, int timeoutMillis)
             implements RegisterRequest<RegisterReply.Said> {
 
         static final int KIND = 0x20;
@@ -49,7 +49,7 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
 
         @Override
         public Timing timing() {
-            return question instanceof Question.Read ? Timing.IMMEDIATE : Timing.PROMPT;
+            return request instanceof Question.Read ? Timing.IMMEDIATE : Timing.PROMPT;
         }
 
         @Override
@@ -66,13 +66,13 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
         public void encode(Output out) {
             Fields.putKey(out, key);
             out.u32(timeoutMillis);
-            QuestionCodec.encode(out, question);
+            QuestionCodec.encode(out, request);
         }
 
         static Ask decode(long id, Epoch epoch, Input in) throws MalformedException {
             Key key = Fields.key(in);
             int timeoutMillis = Fields.count(in);
-            return new Ask(id, epoch, key, QuestionCodec.decodeQuestion(in), timeoutMillis);
+            return new Ask(id, epoch, key, QuestionCodec.decodeRequest(in), timeoutMillis);
         }
     }
 

@@ -183,7 +183,7 @@ public sealed interface RepairReply extends Reply {
         static final int KIND = 0x95;
 
         /** A bucket, a key, the copies and no siblings. */
-        private static final int LEAST_RECORD_BYTES = 4 + 1 + 4;
+        private static final int MIN_RECORD_BYTES = 4 + 1 + 4;
 
         @Override
         public int kind() {
@@ -204,7 +204,7 @@ public sealed interface RepairReply extends Reply {
         static Records decode(long id, Epoch epoch, Input in) throws MalformedException {
             Key resumeAfter = Fields.optionalKey(in);
             int most = RepairRequest.MAX_RECORDS;
-            int count = Fields.atMost(most, in.count(LEAST_RECORD_BYTES), "records");
+            int count = Fields.atMost(most, in.count(MIN_RECORD_BYTES), "records");
             List<Copy> records = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
                 Key key = Fields.key(in);

@@ -163,7 +163,7 @@ public sealed interface Reply extends Message
         /** Some may be missing. Nodes of 1.0 neither say nor hear it. */
         private static final int INCOMPLETE = 2;
 
-        private static final int LEAST_KEY_BYTES = 2;
+        private static final int MIN_KEY_BYTES = 2;
 
         /** Those of a replica that has forgotten nothing. */
         public Keys(long id, Epoch epoch, List<byte[]> keys, byte @Nullable [] resumeAfter) {
@@ -189,7 +189,7 @@ public sealed interface Reply extends Message
 
         static Keys decode(long id, Epoch epoch, Input in) throws MalformedException {
             int flags = in.u8();
-            int count = in.count(LEAST_KEY_BYTES);
+            int count = in.count(MIN_KEY_BYTES);
             List<byte[]> keys = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
                 keys.add(Fields.bytes(in));

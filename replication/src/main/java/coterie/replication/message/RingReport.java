@@ -17,7 +17,7 @@ public record RingReport(long number, TransferStatus transfers) implements NodeM
 
     static final int KIND = 0xA1;
 
-    /** The one by which all of the member goes, each request that is under way among it. */
+    /** The one by which all of the member goes, each request that is in progress among it. */
     @Override
     public Epoch epoch() {
         return transfers.epoch();

@@ -43,7 +43,7 @@ public record Rumour(NodeId member, State state, long incarnation, NodeId by) {
         }
     }
 
-    private static final int LEAST_BYTES = 1 + 2 + 1;
+    private static final int MIN_BYTES = 1 + 2 + 1;
 
     /**
      * @throws IllegalArgumentException where the incarnation is out of range, or an alive one is
@@ -84,7 +84,7 @@ public record Rumour(NodeId member, State state, long incarnation, NodeId by) {
     }
 
     static List<Rumour> decode(Input in) throws MalformedException {
-        int count = in.count(LEAST_BYTES);
+        int count = in.count(MIN_BYTES);
         List<Rumour> rumours = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
             State state = State.of(in.u8());

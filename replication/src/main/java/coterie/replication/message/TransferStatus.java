@@ -34,7 +34,7 @@ public record TransferStatus(
     /** The most transfers of a shard, or of a node, that are told of. */
     public static final int MAX_RUNNING = 16;
 
-    private static final int LEAST_RUNNING_BYTES = 8;
+    private static final int MIN_RUNNING_BYTES = 8;
 
     public TransferStatus {
         running = List.copyOf(running);
@@ -55,9 +55,9 @@ public record TransferStatus(
      * Both together.
      *
      * @param other of the same epoch
-     * @param mostRunning so many of what is being fetched are told of at most
+     * @param maxRunning so many of what is being fetched are told of at most
      */
-    public TransferStatus plus(TransferStatus other, int mostRunning) {
+    public TransferStatus plus(TransferStatus other, int maxRunning) {
         List<Running> both = new ArrayList<>(running);
         both.addAll(other.running);
         return new TransferStatus(
@@ -67,7 +67,7 @@ public record TransferStatus(
                 dropsLeft + other.dropsLeft,
                 keysDone + other.keysDone,
                 bytesDone + other.bytesDone,
-                both.subList(0, Math.min(both.size(), mostRunning)));
+                both.subList(0, Math.min(both.size(), maxRunning)));
     }
 
     /** The same with so many more replicas to be made, of which nobody has told. */
@@ -104,13 +104,13 @@ public record TransferStatus(
         }
     }
 
-    static TransferStatus decode(Epoch epoch, int mostRunning, Input in) throws MalformedException {
+    static TransferStatus decode(Epoch epoch, int maxRunning, Input in) throws MalformedException {
         int fetchesLeft = Fields.count(in);
         int handoversLeft = Fields.count(in);
         int dropsLeft = Fields.count(in);
         long keysDone = in.u64();
         long bytesDone = in.u64();
-        int count = Fields.atMost(mostRunning, in.count(LEAST_RUNNING_BYTES), "transfers");
+        int count = Fields.atMost(maxRunning, in.count(MIN_RUNNING_BYTES), "transfers");
         List<Running> running = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
             PartitionId partition = Fields.partition(in);

@@ -26,11 +26,11 @@ final class LogFields {
     private static final int CHANGE_VOTERS = 2;
 
     /** Of a name with one letter, and what stands beside it. */
-    private static final int LEAST_NAMED_BYTES = 2 + Long.BYTES;
+    private static final int MIN_NAMED_BYTES = 2 + Long.BYTES;
 
-    private static final int LEAST_ENTRY_BYTES = 1 + LEAST_NAMED_BYTES + 1;
+    private static final int MIN_ENTRY_BYTES = 1 + MIN_NAMED_BYTES + 1;
 
-    private static final int LEAST_CHOSEN_BYTES = LEAST_NAMED_BYTES + 1 + 1 + 1;
+    private static final int MIN_CHOSEN_BYTES = MIN_NAMED_BYTES + 1 + 1 + 1;
 
     private LogFields() {}
 
@@ -131,7 +131,7 @@ final class LogFields {
     }
 
     static List<Entry> entries(Input in) throws MalformedException {
-        int count = in.count(LEAST_ENTRY_BYTES);
+        int count = in.count(MIN_ENTRY_BYTES);
         List<Entry> entries = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
             entries.add(entry(in));
@@ -157,7 +157,7 @@ final class LogFields {
 
     static SortedMap<NodeId, Long> incarnations(Input in) throws MalformedException {
         TreeMap<NodeId, Long> incarnations = new TreeMap<>();
-        for (int left = in.count(LEAST_NAMED_BYTES); left > 0; left--) {
+        for (int left = in.count(MIN_NAMED_BYTES); left > 0; left--) {
             NodeId node = node(in);
             if (!incarnations.isEmpty() && node.compareTo(incarnations.lastKey()) <= 0) {
                 throw new MalformedException(node + " is out of order");
@@ -183,7 +183,7 @@ final class LogFields {
     static Snapshot snapshot(Generation generation, Input in) throws MalformedException {
         LogSlot slot = slot(in);
         Voters voters = voters(in);
-        int count = in.count(LEAST_CHOSEN_BYTES);
+        int count = in.count(MIN_CHOSEN_BYTES);
         List<Snapshot.Chosen> recent = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
             recent.add(new Snapshot.Chosen(proposalId(in), slot(in), flag(in)));

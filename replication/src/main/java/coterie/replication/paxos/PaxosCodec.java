@@ -31,7 +31,7 @@ public final class PaxosCodec {
     private static final int ACCEPTED = 4;
     private static final int CONFIRM = 5;
     private static final int CONFIRMED = 6;
-    private static final int REFUSE = 7;
+    private static final int REJECT = 7;
     private static final int UNADMITTED = 8;
     private static final int CHOSEN = 9;
     private static final int PROPOSE = 10;
@@ -58,7 +58,7 @@ public final class PaxosCodec {
         out.u8(kind(message));
         put(out, message.generation());
         switch (message) {
-            case PaxosMessage.Question question -> putQuestion(out, question);
+            case PaxosMessage.Question request -> putRequest(out, request);
             case PaxosMessage.Answer answer -> putAnswer(out, answer);
             case PaxosMessage.Chosen chosen -> {
                 put(out, chosen.slot());
@@ -101,7 +101,7 @@ public final class PaxosCodec {
             case PaxosMessage.Accepted _ -> ACCEPTED;
             case PaxosMessage.Confirm _ -> CONFIRM;
             case PaxosMessage.Confirmed _ -> CONFIRMED;
-            case PaxosMessage.Refuse _ -> REFUSE;
+            case PaxosMessage.Refuse _ -> REJECT;
             case PaxosMessage.Unadmitted _ -> UNADMITTED;
             case PaxosMessage.Chosen _ -> CHOSEN;
         };
@@ -119,10 +119,10 @@ public final class PaxosCodec {
         };
     }
 
-    private static void putQuestion(Output out, PaxosMessage.Question question) {
-        put(out, question.slot());
-        put(out, question.ballot());
-        switch (question) {
+    private static void putRequest(Output out, PaxosMessage.Question request) {
+        put(out, request.slot());
+        put(out, request.ballot());
+        switch (request) {
             case PaxosMessage.Prepare _ -> {}
             case PaxosMessage.Accept accept -> put(out, accept.entry());
             case PaxosMessage.Confirm confirm -> out.u64(confirm.round());
@@ -142,7 +142,7 @@ public final class PaxosCodec {
                 out.u64(confirmed.incarnation());
                 out.u64(confirmed.round());
             }
-            case PaxosMessage.Refuse refuse -> put(out, refuse.promised());
+            case PaxosMessage.Refuse reject -> put(out, reject.promised());
             case PaxosMessage.Unadmitted unadmitted -> out.u64(unadmitted.incarnation());
         }
     }
@@ -191,7 +191,7 @@ public final class PaxosCodec {
             case CONFIRM -> new PaxosMessage.Confirm(life, slot(in), ballot(in), in.u64());
             case CONFIRMED ->
                     new PaxosMessage.Confirmed(life, slot(in), ballot(in), in.u64(), in.u64());
-            case REFUSE -> new PaxosMessage.Refuse(life, slot(in), ballot(in), ballot(in));
+            case REJECT -> new PaxosMessage.Refuse(life, slot(in), ballot(in), ballot(in));
             case UNADMITTED -> new PaxosMessage.Unadmitted(life, slot(in), ballot(in), in.u64());
             case CHOSEN -> new PaxosMessage.Chosen(life, slot(in), ballot(in), entry(in));
             case PROPOSE -> new MemberMessage.Propose(life, entry(in));

@@ -60,7 +60,7 @@ public final class PaxosLog {
     }
 
     /**
-     * A new generation of the log, when most voters are gone for good: see {@link Recovery}.
+     * A new generation of the log, when most voters are gone permanently: see {@link Recovery}.
      *
      * @param survivors what they have on their disks
      * @param voters who is to vote, survivors all

@@ -51,8 +51,8 @@ public final class Acceptor {
     }
 
     /** Answers, and becomes what is to be stored. */
-    public Answer answer(Question question) {
-        return switch (question) {
+    public Answer answer(Question request) {
+        return switch (request) {
             case Question.Read.READ -> known(held());
             case Question.Read.OUTLINE -> known(held()).outline();
             case Question.Prepare(Ballot ballot) -> promise(held(), ballot);
@@ -128,8 +128,8 @@ public final class Acceptor {
     private Answer hear(Register held, Ballot ballot, State state) {
         boolean isNothingHeld = held.ballot().equals(Ballot.NONE);
         boolean mayBeForgotten = !isWhole(held) || !ballot.isAbove(partition.floor());
-        boolean isRefused = isSettled && partition.whole() && isNothingHeld && mayBeForgotten;
-        boolean isNewer = !isRefused && ballot.isAbove(held.ballot());
+        boolean isRejected = isSettled && partition.whole() && isNothingHeld && mayBeForgotten;
+        boolean isNewer = !isRejected && ballot.isAbove(held.ballot());
         if (isNewer) {
             Ballot promised = Ballot.max(held.promised(), ballot);
             store(held, promised, ballot, false, held.knowledge(), state);

@@ -13,7 +13,7 @@ import java.util.List;
 public record Memory(List<Run> runs, Ballot forgotten) {
 
     /** So many runs are remembered, and all of the last round. */
-    static final int MOST_RUNS = 4;
+    static final int MAX_RUNS = 4;
 
     /** Consecutively numbered writes of one proposer in one ballot. */
     public record Run(Ballot ballot, long life, long first, long last) {
@@ -55,7 +55,7 @@ public record Memory(List<Run> runs, Ballot forgotten) {
         }
         more.add(new Run(ballot, version.life(), version.number(), version.number()));
         Ballot gone = forgotten;
-        while (more.size() > MOST_RUNS && !more.getFirst().ballot().equals(ballot)) {
+        while (more.size() > MAX_RUNS && !more.getFirst().ballot().equals(ballot)) {
             gone = Ballot.max(gone, more.removeFirst().ballot());
         }
         return new Memory(more, gone);

@@ -30,7 +30,7 @@ public record PartitionState(
     }
 
     /** Of a node that has never voted: as a member it has no vote to remember, and is whole. */
-    public static PartitionState founding(long epoch, Part part) {
+    public static PartitionState initial(long epoch, Part part) {
         Ballot start = Ballot.startOf(epoch);
         return new PartitionState(epoch, part, epoch, part == Part.MEMBER, start, start);
     }

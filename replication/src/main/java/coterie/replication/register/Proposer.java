@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 public class Proposer {
 
     /** The most proposals of one round. */
-    static final int MOST_IN_ROUND = 64;
+    static final int MAX_IN_ROUND = 64;
 
     /** The proposer's connection to the acceptors. */
     public interface Port {
@@ -37,7 +37,7 @@ public class Proposer {
         Ballot nextBallot();
 
         /** Asks all who decide; their answers go to {@link Proposer#answered}. */
-        void ask(Question question);
+        void ask(Question request);
 
         /**
          * A condition failed by a state that was chosen some time ago: looks whether it still is.
@@ -79,7 +79,7 @@ public class Proposer {
     /** Takes a proposal, for this round or the next one. */
     public void propose(Proposal proposal) {
         waiting.add(proposal);
-        goOn();
+        proceed();
     }
 
     /** Takes one that has to see what is chosen now, whatever was chosen here last. */
@@ -87,11 +87,11 @@ public class Proposer {
         waiting.add(proposal);
         if (phase == Phase.IDLE) {
             chosen = null;
-            goOn();
+            proceed();
         }
     }
 
-    private void goOn() {
+    private void proceed() {
         while (phase == Phase.IDLE && !waiting.isEmpty()) {
             round = take();
             if (round.isEmpty()) {
@@ -102,7 +102,7 @@ public class Proposer {
                 prepare();
             } else {
                 ballot = known.next();
-                goOnFrom(known.state());
+                continueFrom(known.state());
             }
         }
     }
@@ -112,7 +112,7 @@ public class Proposer {
      */
     private List<Proposal> take() {
         List<Proposal> taken = new ArrayList<>();
-        while (!waiting.isEmpty() && taken.size() < mostInRound()) {
+        while (!waiting.isEmpty() && taken.size() < maxInRound()) {
             Proposal next = waiting.remove();
             if (!next.isAnswered()) {
                 taken.add(next);
@@ -126,8 +126,8 @@ public class Proposer {
         return known.next().epoch() == port.epoch();
     }
 
-    int mostInRound() {
-        return MOST_IN_ROUND;
+    int maxInRound() {
+        return MAX_IN_ROUND;
     }
 
     private void prepare() {
@@ -138,9 +138,9 @@ public class Proposer {
         port.ask(new Question.Prepare(ballot));
     }
 
-    /** A replica has answered a question of this proposer's, perhaps of an earlier round. */
-    public void answered(NodeId from, Question question, Answer answer) {
-        if (!isAsking(question)) {
+    /** A replica has answered a request of this proposer's, perhaps of an earlier round. */
+    public void answered(NodeId from, Question request, Answer answer) {
+        if (!isAsking(request)) {
             return;
         }
         switch (answer) {
@@ -207,7 +207,7 @@ public class Proposer {
         List<Proposal> answered = round;
         end(new Chosen(ballot, state));
         tell(answered, judged.outcomes());
-        goOn();
+        proceed();
     }
 
     boolean mayAnswer(Judgement judged, List<Proposal> proposals) {
@@ -215,7 +215,7 @@ public class Proposer {
     }
 
     /** The state was chosen by an earlier round, and others may have changed it since. */
-    void goOnFrom(State state) {
+    void continueFrom(State state) {
         Judgement judged = Judgement.of(round, state, ballot);
         if (mayAnswer(judged, round)) {
             List<Proposal> looking = round;
@@ -276,7 +276,7 @@ public class Proposer {
             boolean sparesPhase1 = port.electorate().isQuorum(nextPromises::contains);
             end(sparesPhase1 ? new Chosen(next, judged.after()) : null);
             tell(answered, judged.outcomes());
-            goOn();
+            proceed();
         }
     }
 
@@ -293,14 +293,14 @@ public class Proposer {
         }
     }
 
-    /** Whether a round is under way. */
+    /** Whether a round is in progress. */
     boolean isBusy() {
         return phase != Phase.IDLE;
     }
 
-    /** Whether answers to this question may still bring the round to its end. */
-    public boolean isAsking(Question question) {
-        return switch (question) {
+    /** Whether answers to this request may still bring the round to its end. */
+    public boolean isAsking(Question request) {
+        return switch (request) {
             case Question.Prepare(Ballot asked) -> phase == Phase.PREPARING && asked.equals(ballot);
             case Question.Accept accept ->
                     phase == Phase.ACCEPTING && accept.ballot().equals(ballot);
@@ -324,7 +324,7 @@ public class Proposer {
         waiting.remove(proposal);
         if (isBusy() && round.stream().allMatch(Proposal::isAnswered)) {
             end(null);
-            goOn();
+            proceed();
         }
     }
 

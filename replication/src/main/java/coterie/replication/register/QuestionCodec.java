@@ -9,10 +9,10 @@ import org.jspecify.annotations.Nullable;
  * Encodes and decodes acceptor requests and responses.
  *
  * <pre>
- * question   u8: 0 read; 1 prepare, a ballot; 2 accept, a ballot, a state, a ballot; 3 copy, a ballot
+ * request   u8: 0 read; 1 prepare, a ballot; 2 accept, a ballot, a state, a ballot; 3 copy, a ballot
  *            and a state; 4 hold, a ballot; 5 drop, a ballot; 6 read without the value
  * answer     u8: 0 known, u8 flags: 1 voted, 2 whole, a ballot and a state; 1 voted, u8: 1 where the
- *            next ballot is promised; 2 refused, a ballot; 3 holds, u8: 1 if so
+ *            next ballot is promised; 2 rejected, a ballot; 3 holds, u8: 1 if so
  * </pre>
  */
 public final class QuestionCodec {
@@ -36,9 +36,9 @@ public final class QuestionCodec {
 
     private QuestionCodec() {}
 
-    /** Writes a question. */
-    public static void encode(Output out, Question question) {
-        switch (question) {
+    /** Writes a request. */
+    public static void encode(Output out, Question request) {
+        switch (request) {
             case Question.Read.READ -> out.u8(READ);
             case Question.Read.OUTLINE -> out.u8(OUTLINE);
             case Question.Prepare(Ballot ballot) -> encode(out, PREPARE, ballot);
@@ -62,7 +62,7 @@ public final class QuestionCodec {
     }
 
     /** Reads one. */
-    public static Question decodeQuestion(Input in) throws MalformedException {
+    public static Question decodeRequest(Input in) throws MalformedException {
         int kind = in.u8();
         return switch (kind) {
             case READ -> Question.Read.READ;

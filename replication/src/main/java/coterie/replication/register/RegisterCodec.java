@@ -46,7 +46,7 @@ public final class RegisterCodec {
     private static final int COMING = 2;
     private static final int MEMBER = 4;
 
-    private static final int LEAST_RUN_BYTES = 2 + Long.BYTES + Long.BYTES + 2;
+    private static final int MIN_RUN_BYTES = 2 + Long.BYTES + Long.BYTES + 2;
 
     private RegisterCodec() {}
 
@@ -189,7 +189,7 @@ public final class RegisterCodec {
         Value value = (flags & LEFT_OUT) != 0 ? State.LEFT_OUT : VersionCodec.decodeValue(in);
         Fence fence = decodeFence(in);
         Ballot forgotten = decodeBallot(in);
-        int count = in.count(LEAST_RUN_BYTES);
+        int count = in.count(MIN_RUN_BYTES);
         List<Memory.Run> runs = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
             runs.add(new Memory.Run(decodeBallot(in), in.u64(), in.varint(), in.varint()));

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AntiEntropy {
 
-    /** The most exchanges of one shard under way. */
+    /** The most exchanges of one shard in progress. */
     static final int MAX_EXCHANGES = 64;
 
     /** The most of them that have gone beyond the roots. */
@@ -90,7 +90,7 @@ public final class AntiEntropy {
 
     /**
      * The shard goes by another epoch: what was verified was verified by the replicas of then, and
-     * a round that is under way begins again with those of now.
+     * a round that is in progress begins again with those of now.
      */
     public void ringChanged() {
         meet();
@@ -188,7 +188,7 @@ public final class AntiEntropy {
             }
         }
         missedHints.pursue();
-        goOn();
+        proceed();
     }
 
     /**
@@ -215,11 +215,11 @@ public final class AntiEntropy {
                 }
             }
         }
-        goOn();
+        proceed();
         return withAll;
     }
 
-    /** Begins a round, in the place of the one that may be under way. */
+    /** Begins a round, in the place of the one that may be in progress. */
     public void startRound(int round) {
         unfinished = new TreeSet<>(partnerships.keySet());
         scheduled.clear();
@@ -227,10 +227,10 @@ public final class AntiEntropy {
                 .sorted(Comparator.comparingLong(entry -> entry.getValue().lastAttempt))
                 .forEach(entry -> scheduled.add(entry.getKey()));
         publish(new AntiEntropyStatus(round, true, 0, partnerships.size(), 0, 0), 0, 0);
-        goOn();
+        proceed();
     }
 
-    private void goOn() {
+    private void proceed() {
         List<Pair> urgentLater = new ArrayList<>();
         List<Pair> later = new ArrayList<>();
         while (running.size() < MAX_EXCHANGES) {
@@ -318,7 +318,7 @@ public final class AntiEntropy {
             over(pair, result.ending());
         }
         letOn();
-        goOn();
+        proceed();
     }
 
     private void settle(Pair pair, long commit) {
@@ -346,8 +346,8 @@ public final class AntiEntropy {
     }
 
     /**
-     * The folder is older than what others remember of it, so it counts as an empty one does, with
-     * all that it still holds.
+     * The directory is older than what others remember of it, so it counts as an empty one does,
+     * with all that it still holds.
      *
      * @param durable run once the disk knows that; perhaps more than once
      */

@@ -48,7 +48,7 @@ final class CollectionProof {
      *     one with which there was none
      * @param noHintBeforeNanos the time before which no hint of any member was first written, null
      *     as long as some member has not said so
-     * @return whether it came to its end, and begins anew
+     * @return whether it came to its end, and begins again
      */
     boolean step(
             long nowNanos,

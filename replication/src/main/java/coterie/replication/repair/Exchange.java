@@ -67,7 +67,7 @@ public final class Exchange {
     private final Deque<Run> runs = new ArrayDeque<>();
     private final List<DifferingKeys> toRepair = new ArrayList<>();
     private List<DifferingKeys> inRepair = List.of();
-    private int runsUnderWay;
+    private int runsInProgress;
     private boolean beginningRuns;
     private boolean runsAreOver;
     private @Nullable Ending broken;
@@ -131,7 +131,7 @@ public final class Exchange {
         /** The peer's answer cannot be. */
         GARBAGE;
 
-        /** Where the peer was lost, or its answer is none to the question. */
+        /** Where the peer was lost, or its answer is none to the request. */
         static Ending of(NoReply failure) {
             if (failure.rejection() != null) {
                 return of(failure.rejection().reason());
@@ -139,7 +139,7 @@ public final class Exchange {
             return failure.state() == ReplicaState.UNREACHABLE ? UNREACHABLE : GARBAGE;
         }
 
-        /** Where the peer refused. */
+        /** Where the peer rejected. */
         static Ending of(Reply.Reason reason) {
             return switch (reason) {
                 case OVERLOADED, EXPIRED, NOT_READY -> NOT_COMPARABLE;
@@ -219,7 +219,7 @@ public final class Exchange {
     }
 
     /**
-     * The comparison alone decides, so it begins anew however the copying ends; by another ring it
+     * The comparison alone decides, so it begins again however the copying ends; by another ring it
      * would prove nothing.
      */
     private void copyOrCompare(@Nullable Key resumeAfter) {
@@ -238,13 +238,13 @@ public final class Exchange {
             return;
         }
         beginningRuns = true;
-        while (broken == null && runsUnderWay < MAX_RUNS && !runs.isEmpty()) {
+        while (broken == null && runsInProgress < MAX_RUNS && !runs.isEmpty()) {
             Run run = runs.remove();
-            runsUnderWay++;
+            runsInProgress++;
             new DifferingKeys(repair, common, run.first(), run.last(), this::found).look();
         }
         beginningRuns = false;
-        if (runsUnderWay == 0 && !runsAreOver) {
+        if (runsInProgress == 0 && !runsAreOver) {
             runsAreOver = true;
             if (broken != null) {
                 end(broken);
@@ -259,9 +259,9 @@ public final class Exchange {
     private void found(DifferingKeys run) {
         if (run.broken() != null) {
             broken = run.broken();
-            runsUnderWay--;
+            runsInProgress--;
         } else if (run.keys().isEmpty()) {
-            goOn(run);
+            proceed(run);
         } else {
             toRepair.add(run);
             repair();
@@ -269,11 +269,11 @@ public final class Exchange {
         nextRuns();
     }
 
-    private void goOn(DifferingKeys run) {
+    private void proceed(DifferingKeys run) {
         if (broken == null && run.hasMore()) {
             run.look();
         } else {
-            runsUnderWay--;
+            runsInProgress--;
         }
     }
 
@@ -297,7 +297,7 @@ public final class Exchange {
         failedToRepair |= done.failed() > 0;
         List<DifferingKeys> over = inRepair;
         inRepair = List.of();
-        over.forEach(this::goOn);
+        over.forEach(this::proceed);
         repair();
         nextRuns();
     }

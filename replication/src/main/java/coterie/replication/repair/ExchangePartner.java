@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ExchangePartner {
 
-    /** The most requests of other nodes to compute leaves anew that are under way. */
+    /** The most requests of other nodes to compute leaves again that are in progress. */
     static final int MAX_REHASHES = 4;
 
     private final RepairContext repair;
@@ -50,9 +50,9 @@ public final class ExchangePartner {
     }
 
     public void serve(NodeId from, RepairRequest<?> request) {
-        Reason refusal = refusal(from, request);
-        if (refusal != null) {
-            refuse(from, request, refusal);
+        Reason rejection = rejection(from, request);
+        if (rejection != null) {
+            reject(from, request, rejection);
             return;
         }
         switch (request) {
@@ -71,12 +71,12 @@ public final class ExchangePartner {
         }
     }
 
-    private void refuse(NodeId from, RepairRequest<?> request, Reason reason) {
+    private void reject(NodeId from, RepairRequest<?> request, Reason reason) {
         shard.happened(Event.EXCHANGE_REFUSED);
         shard.reply(from, new Reply.Refused(request.id(), shard.epoch(), reason));
     }
 
-    private @Nullable Reason refusal(NodeId from, RepairRequest<?> request) {
+    private @Nullable Reason rejection(NodeId from, RepairRequest<?> request) {
         if (!request.epoch().equals(shard.epoch())) {
             return Reason.OTHER_EPOCH;
         }
@@ -146,7 +146,7 @@ public final class ExchangePartner {
                         query,
                         view -> {
                             if (view == null) {
-                                refuse(from, node, Reason.OVERLOADED);
+                                reject(from, node, Reason.OVERLOADED);
                                 return;
                             }
                             if (!view.trusted()) {
@@ -176,7 +176,7 @@ public final class ExchangePartner {
                         scan,
                         page -> {
                             if (page == null) {
-                                refuse(from, leaves, Reason.OVERLOADED);
+                                reject(from, leaves, Reason.OVERLOADED);
                                 return;
                             }
                             List<Expected> versions = new ArrayList<>(page.entries().size());
@@ -205,7 +205,7 @@ public final class ExchangePartner {
 
     private void rehash(NodeId from, RepairRequest.RehashLeaves leaves) {
         if (rehashes >= MAX_REHASHES) {
-            refuse(from, leaves, Reason.OVERLOADED);
+            reject(from, leaves, Reason.OVERLOADED);
             return;
         }
         rehashes++;

@@ -78,10 +78,10 @@ public final class FetchedPage extends Delivery<FetchedPage> {
 
     public void start() {
         armDeadline();
-        call(records.peer(), this::question, this::answered, _ -> finish(this));
+        call(records.peer(), this::request, this::answered, _ -> finish(this));
     }
 
-    private RepairRequest.FetchRecords question(long id) {
+    private RepairRequest.FetchRecords request(long id) {
         return new RepairRequest.FetchRecords(
                 id, shard().epoch(), records.partition(), records.minCopies(), maxCopies, after);
     }
@@ -93,7 +93,7 @@ public final class FetchedPage extends Delivery<FetchedPage> {
         } else {
             resumeAfter = page.resumeAfter();
             waiting.addAll(page.records());
-            goOn();
+            proceed();
         }
     }
 
@@ -118,7 +118,7 @@ public final class FetchedPage extends Delivery<FetchedPage> {
     }
 
     @Override
-    protected void goOn() {
+    protected void proceed() {
         while (hasRoom() && !waiting.isEmpty()) {
             RepairReply.Copy copy = waiting.remove();
             bring(shard().self(), copy.key(), copy.record(), isHeld -> merged(copy, isHeld));

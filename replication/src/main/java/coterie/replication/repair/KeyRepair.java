@@ -115,7 +115,7 @@ final class KeyRepair extends ReplicationOperation<KeyRepair.Ending> {
         }
     }
 
-    /** Two replicas are compared by one ring alone: the exchange begins anew. */
+    /** Two replicas are compared by one ring alone: the exchange begins again. */
     @Override
     protected void ringChanged() {
         finish(Ending.FAILED);

@@ -108,13 +108,13 @@ final class KeyRepairs {
         long wait = repair.shard().budget().spendOnWrite(KEY_BYTES + bytes);
         if (wait > 0 && !pausing) {
             pausing = true;
-            repair.shard().environment().after(wait, this::goOn);
+            repair.shard().environment().after(wait, this::proceed);
         } else {
             start();
         }
     }
 
-    private void goOn() {
+    private void proceed() {
         pausing = false;
         start();
     }

@@ -35,7 +35,7 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
     static final long LOT_NANOS = 30_000_000_000L;
 
     /** For a page, which the budget of the other side may hold back for a while. */
-    static final long PATIENCE_NANOS = 8_000_000_000L;
+    static final long REPLY_TIMEOUT_NANOS = 8_000_000_000L;
 
     static final long TIMEOUT_NANOS = 600_000_000_000L;
 
@@ -113,7 +113,7 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
         fetching = (needsOwn ? 1 : 0) + (needsPeers ? 1 : 0);
         int fetch = ++fetches;
         after(
-                PATIENCE_NANOS,
+                REPLY_TIMEOUT_NANOS,
                 () -> {
                     if (fetch == fetches) {
                         expired();
@@ -122,7 +122,7 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
         if (needsPeers) {
             call(
                     common.peer(),
-                    this::question,
+                    this::request,
                     this::answered,
                     failure -> finish(new Broken(Exchange.Ending.of(failure))));
         }
@@ -138,7 +138,7 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
         }
     }
 
-    private RepairRequest.LeafVersions question(long id) {
+    private RepairRequest.LeafVersions request(long id) {
         return new RepairRequest.LeafVersions(
                 id,
                 shard().epoch(),
@@ -175,7 +175,7 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
 
     /** Pays for a page on either side, and returns how long that side holds it back. */
     static long spend(BackgroundBudget budget, Page<Scan.Entry, Key> page) {
-        return budget.spendWithin(BackgroundBudget.costBytes(page), PATIENCE_NANOS / 2);
+        return budget.spendWithin(BackgroundBudget.costBytes(page), REPLY_TIMEOUT_NANOS / 2);
     }
 
     /** What counts of a record, or null if it is none that both are to hold. */

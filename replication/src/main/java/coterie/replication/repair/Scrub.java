@@ -29,7 +29,7 @@ public final class Scrub {
     static final long BYTES_PER_SECOND = 4L << 20;
 
     /** How much it reads in a second at the least, where the budget allows it. */
-    static final long LEAST_BYTES_PER_SECOND = 128L << 10;
+    static final long MIN_BYTES_PER_SECOND = 128L << 10;
 
     /** From the beginning of one pass to that of the next, unless it takes longer. */
     static final long DAY_NANOS = 86_400_000_000_000L;
@@ -60,7 +60,7 @@ public final class Scrub {
     }
 
     /**
-     * Begins its first pass before long, and anywhere: a node that is often started anew would
+     * Begins its first pass before long, and anywhere: a node that is often started again would
      * never reach its last partitions.
      */
     public void start() {
@@ -131,7 +131,7 @@ public final class Scrub {
         return Math.clamp(
                 (long) (share * DAY_NANOS),
                 bytes * SECOND_NANOS / BYTES_PER_SECOND,
-                bytes * SECOND_NANOS / LEAST_BYTES_PER_SECOND);
+                bytes * SECOND_NANOS / MIN_BYTES_PER_SECOND);
     }
 
     /** How far it has come; from any thread. */

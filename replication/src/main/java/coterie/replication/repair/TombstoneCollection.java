@@ -32,7 +32,7 @@ final class TombstoneCollection extends Operation<Void>
     static final long TIMEOUT_NANOS = 10_000_000_000L;
 
     /** After which a silent peer is told again. */
-    static final long PATIENCE_NANOS = 3_000_000_000L;
+    static final long REPLY_TIMEOUT_NANOS = 3_000_000_000L;
 
     private final TombstoneCollector collector;
     private final List<NodeId> others;
@@ -83,16 +83,16 @@ final class TombstoneCollection extends Operation<Void>
     }
 
     private void ask(NodeId other) {
-        ask(other, this::question, this);
+        ask(other, this::request, this);
     }
 
-    private RepairRequest.CollectTombstones question(long id) {
+    private RepairRequest.CollectTombstones request(long id) {
         return new RepairRequest.CollectTombstones(
                 id, shard().epoch(), partition, phase, after, tombstones);
     }
 
     @Override
-    public void refused(NodeId from, Reply.Refused refused) {
+    public void rejected(NodeId from, Reply.Refused rejected) {
         finish(null);
     }
 
@@ -145,20 +145,20 @@ final class TombstoneCollection extends Operation<Void>
         }
     }
 
-    /** What somebody has refused to drop is kept here, too, and proposed another time. */
+    /** What somebody has rejected to drop is kept here, too, and proposed another time. */
     private void dropHere() {
         List<Collect> left = agreed.stream().mapToObj(tombstones::get).toList();
         if (left.isEmpty()) {
             finish(null);
         } else {
             tombstones = left;
-            collector.drop(question(0), _ -> finish(null));
+            collector.drop(request(0), _ -> finish(null));
         }
     }
 
     private void tellAgain() {
         after(
-                PATIENCE_NANOS,
+                REPLY_TIMEOUT_NANOS,
                 () -> {
                     silent.forEach(this::ask);
                     tellAgain();

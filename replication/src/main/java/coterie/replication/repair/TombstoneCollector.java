@@ -122,7 +122,7 @@ public final class TombstoneCollector {
     }
 
     /**
-     * A member has answered a question of this node.
+     * A member has answered a request of this node.
      *
      * @param askedAtNanos when it was asked, on this node's clock
      * @param ageMillis the age of its oldest hint when it answered, or less than 0 for no hint

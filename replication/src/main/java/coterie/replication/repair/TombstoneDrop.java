@@ -61,7 +61,7 @@ final class TombstoneDrop {
             if (proven != null) {
                 collect(proven, then);
             } else {
-                refuse(asked.get(place), then);
+                reject(asked.get(place), then);
             }
         }
     }
@@ -88,7 +88,7 @@ final class TombstoneDrop {
     }
 
     /** What was dropped when it was first told to needs no proof. */
-    private void refuse(Collect collect, Consumer<Boolean> then) {
+    private void reject(Collect collect, Consumer<Boolean> then) {
         shard.engine()
                 .read(
                         collect.expected().key(),

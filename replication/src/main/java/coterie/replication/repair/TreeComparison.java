@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class TreeComparison extends Operation<TreeComparison.Result> {
 
-    /** The most questions to the peer that wait for an answer. */
+    /** The most requests to the peer that wait for an answer. */
     static final int MAX_IN_FLIGHT = 16;
 
     static final long TIMEOUT_NANOS = 5_000_000_000L;
@@ -129,13 +129,13 @@ final class TreeComparison extends Operation<TreeComparison.Result> {
             } else {
                 call(
                         common.peer(),
-                        this::question,
+                        this::request,
                         this::answered,
                         failure -> finish(new Broken(Exchange.Ending.of(failure))));
             }
         }
 
-        private RepairRequest.TreeNode question(long id) {
+        private RepairRequest.TreeNode request(long id) {
             return new RepairRequest.TreeNode(
                     id, shard().epoch(), common.partition(), common.minCopies(), level, index);
         }

@@ -81,7 +81,7 @@ public final class TreeRebuild {
     }
 
     /**
-     * Computes the leaves anew, trusted or not, at once, and then runs the task.
+     * Computes the leaves again, trusted or not, at once, and then runs the task.
      *
      * @throws IllegalArgumentException where there are no such leaves
      */
@@ -94,8 +94,12 @@ public final class TreeRebuild {
     }
 
     private void steps(
-            PartitionId partition, int firstLeaf, int lastLeaf, boolean anew, Runnable then) {
-        new Pass(partition, firstLeaf, lastLeaf, then).step(anew);
+            PartitionId partition,
+            int firstLeaf,
+            int lastLeaf,
+            boolean fromScratch,
+            Runnable then) {
+        new Pass(partition, firstLeaf, lastLeaf, then).step(fromScratch);
     }
 
     /** One incremental pass over a range of leaves. */
@@ -112,19 +116,19 @@ public final class TreeRebuild {
             this.then = then;
         }
 
-        void step(boolean anew) {
+        void step(boolean fromScratch) {
             shard.engine()
                     .rehash(
                             new Rehash(
                                     partition,
                                     firstLeaf,
                                     lastLeaf,
-                                    anew,
+                                    fromScratch,
                                     Rehash.MAX_RECORDS,
                                     Rehash.MAX_BYTES),
                             done -> {
                                 if (done == null) {
-                                    shard.environment().after(RETRY_NANOS, () -> step(anew));
+                                    shard.environment().after(RETRY_NANOS, () -> step(fromScratch));
                                 } else {
                                     went(done);
                                 }

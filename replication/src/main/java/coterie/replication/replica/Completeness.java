@@ -178,7 +178,8 @@ public final class Completeness {
     }
 
     /**
-     * Begins to make this node's own record of the key trustworthy again, unless that is under way.
+     * Begins to make this node's own record of the key trustworthy again, unless that is in
+     * progress.
      */
     public void verify(Key key) {
         if (verifying.size() < Verification.MAX_IN_FLIGHT && verifying.add(key)) {

@@ -83,9 +83,9 @@ public final class Replica {
     public void replicate(NodeId from, Request.Replicate request) {
         NodeId primary = request.hintFor();
         NodeId holder = primary == null ? shard.self() : primary;
-        Reason refusal = refusal(request.epoch(), request.key(), holder);
-        if (refusal != null) {
-            refuse(from, request, refusal);
+        Reason rejection = rejection(request.epoch(), request.key(), holder);
+        if (rejection != null) {
+            reject(from, request, rejection);
         } else if (primary == null || primary.equals(shard.self())) {
             Merge merge = new Merge(request.record(), false);
             Slot slot = new Slot.Own(request.key());
@@ -95,7 +95,7 @@ public final class Replica {
             Slot slot = new Slot.Hint(primary, request.key());
             store(from, slot, hint, request.timeoutMillis(), outcome -> stored(request, outcome));
         } else {
-            refuse(from, request, Reason.MISDIRECTED);
+            reject(from, request, Reason.MISDIRECTED);
         }
     }
 
@@ -103,14 +103,14 @@ public final class Replica {
      * Why copies of the key are not for the holder, or null if they are. Where the sender goes by
      * another ring, that may be all that is wrong.
      */
-    private @Nullable Reason refusal(Epoch epoch, Key key, NodeId holder) {
+    private @Nullable Reason rejection(Epoch epoch, Key key, NodeId holder) {
         if (shard.holders().isOne(shard.rings().partitionOf(key), holder)) {
             return null;
         }
         return epoch.equals(shard.epoch()) ? Reason.MISDIRECTED : Reason.OTHER_EPOCH;
     }
 
-    private void refuse(NodeId from, Request<?> request, Reason reason) {
+    private void reject(NodeId from, Request<?> request, Reason reason) {
         shard.happened(Event.MISDIRECTED);
         shard.reply(from, new Reply.Refused(request.id(), shard.epoch(), reason));
     }
@@ -122,15 +122,15 @@ public final class Replica {
     }
 
     public void deliver(NodeId from, Request.Deliver request) {
-        Reason refusal = refusal(request.epoch(), request.key(), shard.self());
+        Reason rejection = rejection(request.epoch(), request.key(), shard.self());
         PartitionId partition = shard.rings().partitionOf(request.key());
-        if (refusal == null
+        if (rejection == null
                 && !shard.holders().isToHold(partition, shard.self(), request.record().copies())) {
             // What this node is about to give up could not be handed over any more.
-            refusal = Reason.MISDIRECTED;
+            rejection = Reason.MISDIRECTED;
         }
-        if (refusal != null) {
-            refuse(from, request, refusal);
+        if (rejection != null) {
+            reject(from, request, rejection);
             return;
         }
         Merge merge = new Merge(request.record(), false);

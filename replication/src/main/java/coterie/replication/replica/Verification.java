@@ -37,14 +37,14 @@ import java.util.TreeMap;
  */
 final class Verification extends Operation<Boolean> {
 
-    /** The most verifications of one shard under way; a read beyond leaves it to the next one. */
+    /** The most verifications of one shard in progress; a read beyond leaves it to the next one. */
     static final int MAX_IN_FLIGHT = 64;
 
     static final long TIMEOUT_NANOS = 5_000_000_000L;
 
     /**
      * How long a key is left alone after a verification that failed. Two replicas that are not sure
-     * of themselves ask each other, and each question would begin another verification at once.
+     * of themselves ask each other, and each request would begin another verification at once.
      */
     static final long PAUSE_NANOS = 500_000_000L;
 

@@ -161,12 +161,12 @@ public final class Coordinator {
                     if (known == null || left <= 0) {
                         listener.accept(failure);
                     } else {
-                        GetRequest anew = request.including(known, left);
-                        new ReadOperation(shard, replica, anew, terms, listener).start();
+                        GetRequest fromScratch = request.including(known, left);
+                        new ReadOperation(shard, replica, fromScratch, terms, listener).start();
                     }
                 };
-        long patience = Latencies.patienceNanos(leftNanos);
-        new Survey(shard, request.key(), terms.copies(), patience, next).start();
+        long timeout = Latencies.waitNanos(leftNanos);
+        new Survey(shard, request.key(), terms.copies(), timeout, next).start();
     }
 
     /**
@@ -293,7 +293,7 @@ public final class Coordinator {
     }
 
     /** Does not coordinate it, and will not do so where a duplicate comes. */
-    public void refuseForwarded(NodeId from, Request.ForwardWrite request, Reply.Reason reason) {
+    public void rejectForwarded(NodeId from, Request.ForwardWrite request, Reply.Reason reason) {
         answerOnce(
                 from,
                 request,

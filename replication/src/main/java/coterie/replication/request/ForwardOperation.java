@@ -101,7 +101,7 @@ final class ForwardOperation extends Operation<WriteOutcome>
         }
         if (isProbing) {
             shard().happened(Event.FORWARD_PROBED);
-            after(Latencies.MOST_SILENCE_NANOS, this::losePatience);
+            after(Latencies.MAX_SILENCE_NANOS, this::onSlowReplies);
         }
     }
 
@@ -122,10 +122,10 @@ final class ForwardOperation extends Operation<WriteOutcome>
     }
 
     /** Replicas that are merely slow are waited for: they know what a delete is to replace. */
-    private void losePatience() {
+    private void onSlowReplies() {
         boolean isSlow = candidates.stream().anyMatch(shard()::isInReach);
         if (isProbing && (isSlow || !standIn())) {
-            after(Latencies.MOST_SILENCE_NANOS, this::losePatience);
+            after(Latencies.MAX_SILENCE_NANOS, this::onSlowReplies);
         }
     }
 
@@ -159,33 +159,33 @@ final class ForwardOperation extends Operation<WriteOutcome>
     }
 
     @Override
-    public void refused(NodeId from, Reply.Refused refused) {
-        tracer().heard(from, refused.reason().state());
-        switch (refused.reason()) {
-            case OTHER_EPOCH -> refusedByRing(shard().isToCome(from, refused));
+    public void rejected(NodeId from, Reply.Refused rejected) {
+        tracer().heard(from, rejected.reason().state());
+        switch (rejected.reason()) {
+            case OTHER_EPOCH -> rejectedByRing(shard().isToCome(from, rejected));
             case STORAGE_FAILED -> failed(from, ReplicaState.FAILED);
-            default -> passOn(from, refused.reason());
+            default -> passOn(from, rejected.reason());
         }
     }
 
-    /** The node did nothing: the write finds its way anew by the ring that holds there. */
-    private void refusedByRing(boolean isToCome) {
+    /** The node did nothing: the write finds its way again by the ring that holds there. */
+    private void rejectedByRing(boolean isToCome) {
         shard().happened(Event.FORWARD_TRIED_NEXT);
         outcome = Failure.Outcome.NOTHING_DONE;
         isRingToCome = isToCome;
         if (!isToCome) {
-            startAnew();
+            restart();
         }
     }
 
     @Override
     protected void ringChanged() {
         if (isRingToCome) {
-            startAnew();
+            restart();
         }
     }
 
-    private void startAnew() {
+    private void restart() {
         end();
         coordinator.put(request.within(remainingNanos()), terms, listener());
     }

@@ -24,13 +24,13 @@ public interface KeySpace<R extends Reply> {
     List<PreferenceList> lists(PartitionId partition);
 
     /** Asks a replica for its next keys. */
-    Request<R> question(Request.ListKeys keys);
+    Request<R> query(Request.ListKeys keys);
 
     /** What a replica's answer comes to, or null where it may not count. */
     @Nullable Page page(R reply);
 
-    /** Whether one who refuses so may serve the same request in a moment. */
-    boolean mayPass(Reply.Reason refusal);
+    /** Whether one who rejects so may serve the same request in a moment. */
+    boolean mayPass(Reply.Reason rejection);
 
     /**
      * The next keys of a replica, in byte order.

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 public final class ListOperation<R extends Reply> extends Operation<ListOutcome> {
 
     /** The least keys that are asked of a partition at once. */
-    private static final int LEAST_PAGE = 8;
+    private static final int MIN_PAGE = 8;
 
     /** How often it is looked whether a replica that owes a page has fallen silent. */
     private static final long LOOK_NANOS = 100_000_000;
@@ -73,7 +73,7 @@ public final class ListOperation<R extends Reply> extends Operation<ListOutcome>
         this.keySpace = keySpace;
         this.passed = request.after();
         int share = 2 * request.limit() / shard.rings().reads().partitioner().partitions();
-        this.pageLimit = Math.min(request.limit() + 1, LEAST_PAGE + share);
+        this.pageLimit = Math.min(request.limit() + 1, MIN_PAGE + share);
     }
 
     /** A partition's replicas that can still be queried, and the results so far. */
@@ -109,7 +109,7 @@ public final class ListOperation<R extends Reply> extends Operation<ListOutcome>
             this.resumeAfter = after;
         }
 
-        /** Whether the listing has begun anew by another ring since this stream was opened. */
+        /** Whether the listing has begun again by another ring since this stream was opened. */
         private boolean isStale() {
             return opening != openings;
         }
@@ -123,7 +123,7 @@ public final class ListOperation<R extends Reply> extends Operation<ListOutcome>
                 }
                 replica = asked;
                 stateIfLate = ReplicaState.TIMEOUT;
-                if (ask(asked, this::question, this)) {
+                if (ask(asked, this::query, this)) {
                     return;
                 }
                 lose(asked, ReplicaState.UNREACHABLE);
@@ -153,8 +153,8 @@ public final class ListOperation<R extends Reply> extends Operation<ListOutcome>
             }
         }
 
-        private Request<R> question(long id) {
-            return keySpace.question(
+        private Request<R> query(long id) {
+            return keySpace.query(
                     new Request.ListKeys(
                             id,
                             shard().epoch(),
@@ -166,23 +166,23 @@ public final class ListOperation<R extends Reply> extends Operation<ListOutcome>
         }
 
         @Override
-        public void refused(NodeId from, Reply.Refused refused) {
-            if (shard().isToCome(from, refused)) {
+        public void rejected(NodeId from, Reply.Refused rejected) {
+            if (shard().isToCome(from, rejected)) {
                 return;
             }
-            if (keySpace.mayPass(refused.reason())) {
-                stateIfLate = refused.reason().state();
+            if (keySpace.mayPass(rejected.reason())) {
+                stateIfLate = rejected.reason().state();
                 after(OVERLOAD_PAUSE_NANOS, () -> postpone(from));
             } else {
                 failed(from, ReplicaState.FAILED);
             }
         }
 
-        /** The others come first, since one whose disk has failed says the same for good. */
-        private void postpone(NodeId refusing) {
-            if (!isStale() && refusing.equals(replica)) {
-                lose(refusing, stateIfLate);
-                replicas.leftToAsk.add(refusing);
+        /** The others come first, since one whose disk has failed says the same permanently. */
+        private void postpone(NodeId rejecting) {
+            if (!isStale() && rejecting.equals(replica)) {
+                lose(rejecting, stateIfLate);
+                replicas.leftToAsk.add(rejecting);
                 fetch();
             }
         }
@@ -241,7 +241,7 @@ public final class ListOperation<R extends Reply> extends Operation<ListOutcome>
         after(LOOK_NANOS, this::look);
     }
 
-    /** Begins anew after what is decided: a replica of before may have dropped its keys. */
+    /** Begins again after what is decided: a replica of before may have dropped its keys. */
     @Override
     protected void ringChanged() {
         open();

@@ -26,7 +26,7 @@ record OrdinaryKeys(ShardContext shard, QuorumTerms terms, boolean mustBeComplet
     }
 
     @Override
-    public Request<Reply.Keys> question(Request.ListKeys keys) {
+    public Request<Reply.Keys> query(Request.ListKeys keys) {
         return keys;
     }
 
@@ -42,7 +42,7 @@ record OrdinaryKeys(ShardContext shard, QuorumTerms terms, boolean mustBeComplet
 
     /** A listing asks for many partitions at once, and may itself be what fills the queue. */
     @Override
-    public boolean mayPass(Reply.Reason refusal) {
-        return refusal == Reply.Reason.OVERLOADED;
+    public boolean mayPass(Reply.Reason rejection) {
+        return rejection == Reply.Reason.OVERLOADED;
     }
 }

@@ -83,12 +83,12 @@ final class ReadOperation extends Operation<ReadOutcome> implements Calls.Asker<
             armDeadline();
             armHedge();
             if (terms.isSloppy()) {
-                after(Latencies.patienceNanos(request.timeoutNanos()), this::losePatience);
+                after(Latencies.waitNanos(request.timeoutNanos()), this::onSlowReplies);
             }
         }
     }
 
-    /** Begins anew by the ring in force, with the time that is left. */
+    /** Begins again by the ring in force, with the time that is left. */
     @Override
     protected void ringChanged() {
         if (stage != Stage.ANSWERED) {
@@ -143,8 +143,8 @@ final class ReadOperation extends Operation<ReadOutcome> implements Calls.Asker<
         tracer().asked(target, "read");
         round = round.with(target, ReplicaState.PENDING);
         if (node.equals(shard().self())) {
-            replica.read(question(0, target), this::takeOwn);
-        } else if (!ask(node, id -> question(id, target), this)) {
+            replica.read(query(0, target), this::takeOwn);
+        } else if (!ask(node, id -> query(id, target), this)) {
             note(node, ReplicaState.UNREACHABLE);
         }
         if (!target.isPrimary()) {
@@ -152,7 +152,7 @@ final class ReadOperation extends Operation<ReadOutcome> implements Calls.Asker<
         }
     }
 
-    private Request.Read question(long id, Target target) {
+    private Request.Read query(long id, Target target) {
         return new Request.Read(
                 id,
                 shard().epoch(),
@@ -185,7 +185,7 @@ final class ReadOperation extends Operation<ReadOutcome> implements Calls.Asker<
     }
 
     /** Others are asked in the place of those that are silent, whose answers still count. */
-    private void losePatience() {
+    private void onSlowReplies() {
         if (stage == Stage.GATHERING) {
             round = round.late();
             proceedWhileGathering();
@@ -195,7 +195,7 @@ final class ReadOperation extends Operation<ReadOutcome> implements Calls.Asker<
     /** The failure detector does not announce that an awaited primary has become unreachable. */
     private void proceedWhileGathering() {
         if (stage == Stage.GATHERING) {
-            after(Latencies.patienceNanos(request.timeoutNanos()), this::proceedWhileGathering);
+            after(Latencies.waitNanos(request.timeoutNanos()), this::proceedWhileGathering);
             proceed();
         }
     }
@@ -207,9 +207,9 @@ final class ReadOperation extends Operation<ReadOutcome> implements Calls.Asker<
     }
 
     @Override
-    public void refused(NodeId from, Reply.Refused refused) {
-        if (!shard().isToCome(from, refused)) {
-            failed(from, refused.reason().state());
+    public void rejected(NodeId from, Reply.Refused rejected) {
+        if (!shard().isToCome(from, rejected)) {
+            failed(from, rejected.reason().state());
         }
     }
 
@@ -415,21 +415,21 @@ final class ReadOperation extends Operation<ReadOutcome> implements Calls.Asker<
      */
     private void finish() {
         boolean mayComeLate = !round.awaited().isEmpty() && remainingNanos() > 0;
-        if (!hasEnded() && (!mayComeLate || !shard().underWay().mayLinger(this))) {
+        if (!hasEnded() && (!mayComeLate || !shard().inProgress().mayLinger(this))) {
             repair();
         }
     }
 
     private void repair() {
         end();
-        shard().underWay().lingersNoMore(this);
+        shard().inProgress().lingersNoMore(this);
         Siblings merged = replies.merged();
         List<NodeId> behind = replies.behind(merged);
         if (round.isJoint()) {
             // Those that only an earlier n names get no new copies.
             behind.retainAll(round.primaries().subList(0, round.quorum().n()));
         }
-        if (!behind.isEmpty() && !shard().underWay().repairs().isFull()) {
+        if (!behind.isEmpty() && !shard().inProgress().repairs().isFull()) {
             int copies = Math.max(replies.copies(), round.quorum().n());
             new ReadRepair(shard(), request.key()).start(behind, new SharedRecord(merged, copies));
         }

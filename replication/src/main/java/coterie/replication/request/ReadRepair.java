@@ -19,13 +19,13 @@ final class ReadRepair extends ReplicationOperation<Long> {
     private long bytes;
 
     ReadRepair(ShardContext shard, Key key) {
-        super(shard, key, TIMEOUT_NANOS, shard.underWay().repairs()::remove);
+        super(shard, key, TIMEOUT_NANOS, shard.inProgress().repairs()::remove);
     }
 
     void start(List<NodeId> behind, SharedRecord record) {
         outstanding = behind.size();
         bytes = record.siblings().sizeBytes();
-        shard().underWay().repairs().add(bytes);
+        shard().inProgress().repairs().add(bytes);
         armDeadline();
         behind.forEach(node -> replicate(Target.primary(node), record));
     }

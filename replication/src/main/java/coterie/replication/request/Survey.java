@@ -46,7 +46,7 @@ final class Survey extends Operation<@Nullable CausalContext> {
                 shard,
                 timeoutNanos,
                 known -> {
-                    shard.underWay().surveys().remove(0);
+                    shard.inProgress().surveys().remove(0);
                     listener.accept(known);
                 });
         this.key = key;
@@ -65,11 +65,11 @@ final class Survey extends Operation<@Nullable CausalContext> {
     }
 
     static boolean hasRoom(ShardContext shard) {
-        return !shard.underWay().surveys().isFull();
+        return !shard.inProgress().surveys().isFull();
     }
 
     void start() {
-        shard().underWay().surveys().add(0);
+        shard().inProgress().surveys().add(0);
         armDeadline();
         proceed();
     }
@@ -79,7 +79,7 @@ final class Survey extends Operation<@Nullable CausalContext> {
             List<NodeId> round = rounds.remove();
             awaited.addAll(round);
             for (NodeId node : round) {
-                call(node, this::question, held -> answered(node, held), _ -> finish(null));
+                call(node, this::query, held -> answered(node, held), _ -> finish(null));
             }
         }
         if (awaited.isEmpty()) {
@@ -87,7 +87,7 @@ final class Survey extends Operation<@Nullable CausalContext> {
         }
     }
 
-    private Request.Read question(long id) {
+    private Request.Read query(long id) {
         int all = StoredRecord.MAX_COPIES;
         return new Request.Read(id, shard().epoch(), key, all, all, true);
     }
@@ -102,7 +102,7 @@ final class Survey extends Operation<@Nullable CausalContext> {
         }
     }
 
-    /** What moves now may move past the question. */
+    /** What moves now may move past the request. */
     @Override
     protected void ringChanged() {
         finish(null);

@@ -31,7 +31,7 @@ final class WriteBack extends ReplicationOperation<Failure.@Nullable QuorumNotMe
      * @param replies what the read found, and will answer
      * @param terms of the read
      * @param listener hears null once R primaries hold it, or the failure; nothing where the ring
-     *     changes meanwhile, since the read begins anew then
+     *     changes meanwhile, since the read begins again then
      */
     WriteBack(
             ShardContext shard,

@@ -156,15 +156,15 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     }
 
     /**
-     * Begins anew by the rings in force, if the client has no answer yet: the same object, with the
-     * same dot, goes to all their primaries. It is stored here once more, too: what was a hint may
-     * have been delivered and removed meanwhile.
+     * Begins again by the rings in force, if the client has no answer yet: the same object, with
+     * the same dot, goes to all their primaries. It is stored here once more, too: what was a hint
+     * may have been delivered and removed meanwhile.
      */
     @Override
     protected void ringChanged() {
         if (!answered) {
             shard().happened(Event.REPLANNED);
-            forgetQuestions();
+            forgetRequests();
             round = WritePlan.of(shard(), key(), terms, self);
             sendTo(round.awaited());
             settle();
@@ -197,7 +197,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         others.remove(self);
         sendTo(others);
         if (terms.isSloppy() && !hasEnded()) {
-            after(Latencies.patienceNanos(request.timeoutNanos()), this::losePatience);
+            after(Latencies.waitNanos(request.timeoutNanos()), this::onSlowReplies);
         }
     }
 
@@ -221,7 +221,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     }
 
     /** Fallbacks are asked in the place of those that are silent, whose answers still count. */
-    private void losePatience() {
+    private void onSlowReplies() {
         if (!answered) {
             round = round.late();
             for (NodeId primary : round.deserted()) {
@@ -250,8 +250,8 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         switch (outcome) {
             case UpdateOutcome.Durable _ -> own(ReplicaState.OK);
             case UpdateOutcome.Failed _ -> own(ReplicaState.FAILED);
-            case UpdateOutcome.Refused refused ->
-                    refuse(new WriteOutcome.Refused(refused.reason()));
+            case UpdateOutcome.Refused rejection ->
+                    reject(new WriteOutcome.Refused(rejection.reason()));
             case UpdateOutcome.Rejected rejected -> rejected(rejected.cause());
         }
     }
@@ -264,8 +264,8 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
 
     private void rejected(UpdateOutcome.Cause cause) {
         switch (cause) {
-            case OVERLOADED -> refuse(Failure.Overloaded.OVERLOADED);
-            case FULL -> refuse(Failure.StorageFull.FULL);
+            case OVERLOADED -> reject(Failure.Overloaded.OVERLOADED);
+            case FULL -> reject(Failure.StorageFull.FULL);
             case EXPIRED -> unwanted();
             case DIVERGED -> own(ReplicaState.FAILED);
             case CLOSED -> closed();
@@ -275,7 +275,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     private void unwanted() {
         if (remainingNanos() > 0) {
             shard().happened(Event.REQUEST_SHED);
-            refuse(Failure.Overloaded.OVERLOADED);
+            reject(Failure.Overloaded.OVERLOADED);
         } else {
             expired();
         }
@@ -286,11 +286,11 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
             end();
             coordinator.forward(request.within(remainingNanos()), terms, listener());
         } else {
-            refuse(new Failure.NotReady("the storage of " + shard().self() + " is closed"));
+            reject(new Failure.NotReady("the storage of " + shard().self() + " is closed"));
         }
     }
 
-    private void refuse(WriteOutcome outcome) {
+    private void reject(WriteOutcome outcome) {
         end();
         listener().accept(outcome);
     }
@@ -351,7 +351,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     private void answer(WriteOutcome outcome) {
         answered = true;
         listener().accept(outcome);
-        if (!hasEnded() && (round.isComplete() || !shard().underWay().mayLinger(this))) {
+        if (!hasEnded() && (round.isComplete() || !shard().inProgress().mayLinger(this))) {
             finish();
         }
     }
@@ -364,7 +364,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
             }
         }
         end();
-        shard().underWay().lingersNoMore(this);
+        shard().inProgress().lingersNoMore(this);
     }
 
     private void keepHint(NodeId primary) {

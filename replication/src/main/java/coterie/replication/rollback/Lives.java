@@ -16,8 +16,8 @@ import java.util.TreeMap;
  * each other member. Each life has its own progress, because a later life's writes do not replace
  * those of an earlier one.
  *
- * @param own the directory's own lives, {@link #MOST_OWN} at most
- * @param others the other members' lives, {@link #MOST_OTHERS} each, the latest at the end
+ * @param own the directory's own lives, {@link #MAX_OWN} at most
+ * @param others the other members' lives, {@link #MAX_OTHERS} each, the latest at the end
  * @param since lives of a lower order ended before the directory last discarded its trust in its
  *     own data, so it need not contain their writes
  * @param identity of the directory's files when it was last known to be current, or 0 if unknown
@@ -26,10 +26,10 @@ public record Lives(
         List<Life> own, SortedMap<NodeId, List<Life>> others, long since, long identity) {
 
     /** Older lives are no longer checked. */
-    static final int MOST_OWN = 64;
+    static final int MAX_OWN = 64;
 
     /** The last one, and the one before it, a message of which may come late. */
-    static final int MOST_OTHERS = 2;
+    static final int MAX_OTHERS = 2;
 
     /** Of a directory that has none. */
     public static final Lives NONE = new Lives(List.of(), Collections.emptySortedMap(), 0, 0);
@@ -43,7 +43,7 @@ public record Lives(
 
     /** The directory contains this much of a life. */
     Lives with(Life life) {
-        List<Life> more = with(own, life, MOST_OWN);
+        List<Life> more = with(own, life, MAX_OWN);
         boolean dropsFirst = !own.isEmpty() && own.getFirst().name() != more.getFirst().name();
         long checkedSince = dropsFirst ? Math.max(since, own.getFirst().order() + 1) : since;
         return new Lives(more, others, checkedSince, identity);
@@ -52,7 +52,7 @@ public record Lives(
     /** With what the member says of itself. */
     Lives with(NodeId member, Life life) {
         TreeMap<NodeId, List<Life>> more = new TreeMap<>(others);
-        more.put(member, with(more.getOrDefault(member, List.of()), life, MOST_OTHERS));
+        more.put(member, with(more.getOrDefault(member, List.of()), life, MAX_OTHERS));
         return new Lives(own, more, since, identity);
     }
 

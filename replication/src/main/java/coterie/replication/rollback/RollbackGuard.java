@@ -37,10 +37,10 @@ import java.util.function.Supplier;
 public final class RollbackGuard implements Witnesses {
 
     /** How long this node's replies do not count while a member has yet to respond. */
-    static final long PATIENCE_NANOS = 5_000_000_000L;
+    static final long TIMEOUT_NANOS = 5_000_000_000L;
 
     /** The same if the only members that have not responded are disconnected. */
-    static final long ABSENT_PATIENCE_NANOS = 1_000_000_000L;
+    static final long ABSENT_TIMEOUT_NANOS = 1_000_000_000L;
 
     /** The first pause before a silent member is asked again. */
     static final Backoff RETRIES = new Backoff(500_000_000L, 60_000_000_000L);
@@ -110,8 +110,8 @@ public final class RollbackGuard implements Witnesses {
         save();
         askAgain(0);
         settle();
-        environment.after(ABSENT_PATIENCE_NANOS, this::settle);
-        environment.after(PATIENCE_NANOS, this::settle);
+        environment.after(ABSENT_TIMEOUT_NANOS, this::settle);
+        environment.after(TIMEOUT_NANOS, this::settle);
         environment.after(MARK_NANOS, this::markWrites);
     }
 
@@ -257,11 +257,10 @@ public final class RollbackGuard implements Witnesses {
             return;
         }
         awaited = isCopy && !hasForgotten ? List.copyOf(silent) : List.of();
-        if (waitedNanos >= ABSENT_PATIENCE_NANOS) {
+        if (waitedNanos >= ABSENT_TIMEOUT_NANOS) {
             silent.removeAll(gone);
         }
-        isSettled |=
-                !isForgetting && !isCopy && (silent.isEmpty() || waitedNanos >= PATIENCE_NANOS);
+        isSettled |= !isForgetting && !isCopy && (silent.isEmpty() || waitedNanos >= TIMEOUT_NANOS);
         isVouchedFor = !isForgetting && (!heard.isEmpty() || others.isEmpty());
         witnesses =
                 isBegun && !isForgetting

@@ -26,7 +26,7 @@ public final class BackgroundBudget {
     /** Below this rate the budget of a whole node never falls. */
     static final long NODE_FLOOR_BYTES_PER_SECOND = 4L << 20;
 
-    /** As many requests of clients a second leave a shard no processor time to spare. */
+    /** As many requests of clients a second leave a shard no CPU time to spare. */
     static final int BUSY_REQUESTS_PER_SECOND = 500;
 
     /**
@@ -43,10 +43,10 @@ public final class BackgroundBudget {
     /**
      * Writes that have to wait do so for this long, and then share messages, wake-ups and syncs.
      */
-    static final long LEAST_WAIT_NANOS = 100_000_000L;
+    static final long MIN_WAIT_NANOS = 100_000_000L;
 
     private static final long PAGES_PER_SECOND = 64;
-    private static final long MOST_PAGE_BYTES = 1L << 20;
+    private static final long MAX_PAGE_BYTES = 1L << 20;
 
     /** About what a record costs to read besides its values. */
     private static final long ENTRY_BYTES = 128;
@@ -106,7 +106,7 @@ public final class BackgroundBudget {
      */
     public long spendOnWrite(long bytes) {
         long waitNanos = spend(isFixed ? bytes : bytes + WRITE_BYTES);
-        return waitNanos == 0 ? 0 : Math.max(LEAST_WAIT_NANOS, waitNanos);
+        return waitNanos == 0 ? 0 : Math.max(MIN_WAIT_NANOS, waitNanos);
     }
 
     /**
@@ -144,7 +144,7 @@ public final class BackgroundBudget {
      * debts of all before it.
      */
     public long pageBytes() {
-        return Math.clamp((long) bytesPerSecond / PAGES_PER_SECOND, 1, MOST_PAGE_BYTES);
+        return Math.clamp((long) bytesPerSecond / PAGES_PER_SECOND, 1, MAX_PAGE_BYTES);
     }
 
     /** What it costs to read a page of records. */
@@ -156,7 +156,7 @@ public final class BackgroundBudget {
         return bytes;
     }
 
-    /** Whether clients have lately left the shard no processor time to spare. */
+    /** Whether clients have lately left the shard no CPU time to spare. */
     public boolean isBusy() {
         judge();
         return isBusy;

@@ -27,14 +27,14 @@ public final class Calls {
 
     /**
      * @param latencies told of whoever is asked and answers
-     * @param shard the shard's number, which stands in the ids of its questions
+     * @param shard the shard's number, which stands in the ids of its requests
      */
     Calls(Environment environment, Latencies latencies, int shard) {
         this.environment = environment;
         this.latencies = latencies;
         this.shard = shard;
         // Ids of this process must not be taken for those of its predecessor, whose replies may
-        // still be under way.
+        // still be in progress.
         this.sequence = environment.random().nextLong() >>> (Message.SHARD_BITS + 2);
     }
 
@@ -53,8 +53,8 @@ public final class Calls {
         }
 
         /** The request was not served, and changed nothing. */
-        default void refused(NodeId from, Reply.Refused refused) {
-            failed(from, refused.reason().state());
+        default void rejected(NodeId from, Reply.Refused rejected) {
+            failed(from, rejected.reason().state());
         }
 
         /**
@@ -72,20 +72,20 @@ public final class Calls {
         void answer(Reply reply) {
             if (replyType.isInstance(reply)) {
                 asker.answered(to, replyType.cast(reply));
-            } else if (reply instanceof Reply.Refused refused) {
-                asker.refused(to, refused);
+            } else if (reply instanceof Reply.Refused rejected) {
+                asker.rejected(to, rejected);
             } else {
                 asker.failed(to, ReplicaState.FAILED);
             }
         }
     }
 
-    /** Puts a question and returns its id. */
+    /** Puts a request and returns its id. */
     <R extends Reply> long ask(
-            NodeId to, LongFunction<? extends Request<R>> question, Asker<R> asker) {
+            NodeId to, LongFunction<? extends Request<R>> query, Asker<R> asker) {
         long id = sequence++ << Message.SHARD_BITS | shard;
         long now = environment.nanos();
-        Request<R> request = question.apply(id);
+        Request<R> request = query.apply(id);
         open.put(
                 id,
                 new Call<>(
@@ -129,7 +129,7 @@ public final class Calls {
         return true;
     }
 
-    /** Fails every question to the peer, oldest first. */
+    /** Fails every request to the peer, oldest first. */
     void lost(NodeId peer) {
         latencies.lost(peer);
         List<Call<?>> failed = new ArrayList<>();

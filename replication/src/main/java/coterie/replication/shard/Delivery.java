@@ -20,13 +20,13 @@ import java.util.function.Consumer;
  */
 public abstract class Delivery<T> extends Operation<T> {
 
-    /** The most records under way. */
+    /** The most records in progress. */
     public static final int WINDOW = 32;
 
     private static final UpdateOutcome OVERLOADED =
             new UpdateOutcome.Rejected(UpdateOutcome.Cause.OVERLOADED);
 
-    private final Window underWay = new Window(WINDOW);
+    private final Window inProgress = new Window(WINDOW);
     private boolean isPausing;
     private int changedHere;
 
@@ -38,7 +38,7 @@ public abstract class Delivery<T> extends Operation<T> {
      * Brings what there is, as long as it {@link #hasRoom}. Called whenever something has ended, or
      * a pause has.
      */
-    protected abstract void goOn();
+    protected abstract void proceed();
 
     /** How many records told this node something new. */
     public final int changedHere() {
@@ -50,31 +50,31 @@ public abstract class Delivery<T> extends Operation<T> {
         return !hasEnded() && !isPausing && !isFull();
     }
 
-    /** Whether as much is under way as may be. */
+    /** Whether as much is in progress as may be. */
     protected final boolean isFull() {
-        return underWay.isFull();
+        return inProgress.isFull();
     }
 
-    /** Whether nothing is under way, and no pause either. */
+    /** Whether nothing is in progress, and no pause either. */
     protected final boolean isIdle() {
-        return !isPausing && underWay.isEmpty();
+        return !isPausing && inProgress.isEmpty();
     }
 
     /**
-     * Counts something as under way until what is returned hears of its end.
+     * Counts something as in progress until what is returned hears of its end.
      *
      * @param bytes of the record that it moves, if any
      * @param ended is told whether it went well, unless the operation has ended before
      */
     protected final Consumer<Boolean> begin(long bytes, Consumer<Boolean> ended) {
-        underWay.add(bytes);
+        inProgress.add(bytes);
         return well -> {
             if (!hasEnded()) {
-                underWay.remove(bytes);
+                inProgress.remove(bytes);
                 ended.accept(well);
             }
             if (!hasEnded()) {
-                goOn();
+                proceed();
             }
         };
     }
@@ -135,7 +135,7 @@ public abstract class Delivery<T> extends Operation<T> {
                     nanos,
                     () -> {
                         isPausing = false;
-                        goOn();
+                        proceed();
                     });
         }
     }

@@ -84,13 +84,13 @@ public enum Event {
     /** A node was told to drop a tombstone of which it cannot itself prove that it may go. */
     DROP_REFUSED,
     SCRUB_FOUND_DAMAGE,
-    /** A node that goes by an older ring was refused. */
+    /** A node that goes by an older ring was rejected. */
     OTHER_EPOCH_REFUSED,
-    /** A strict request was refused, or could not be answered, for want of a lease on the ring. */
+    /** A strict request was rejected, or could not be answered, for want of a lease on the ring. */
     LEASE_MISSING,
-    /** The ring changed, and a request that had no answer yet began anew by the new one. */
+    /** The ring changed, and a request that had no answer yet began again by the new one. */
     REPLANNED,
-    /** Others remember a later state of this node's folder than it is in. */
+    /** Others remember a later state of this node's directory than it is in. */
     FOLDER_ROLLED_BACK,
     /** The replicas of a strong key were asked to vote. */
     STRONG_ROUND,

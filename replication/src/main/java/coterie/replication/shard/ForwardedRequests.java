@@ -28,7 +28,7 @@ public final class ForwardedRequests {
 
     /**
      * Runs the write, unless it has been seen: then its answer is given again, or is still to come.
-     * A refusal is such an answer: whoever heard it has gone elsewhere, and a duplicate that were
+     * A rejection is such an answer: whoever heard it has gone elsewhere, and a duplicate that were
      * served then would make a second sibling.
      */
     public void once(

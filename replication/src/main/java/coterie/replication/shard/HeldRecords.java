@@ -11,22 +11,22 @@ import java.util.List;
 public final class HeldRecords {
 
     /** Smaller ones are bounded by the number of requests, and change no count that others read. */
-    static final long LEAST_COUNTED_BYTES = 8 << 10;
+    static final long MIN_COUNTED_BYTES = 8 << 10;
 
     private final List<HeldRecords> all;
-    private final long mostBytes;
+    private final long maxBytes;
     private volatile long ownBytes;
 
-    private HeldRecords(List<HeldRecords> all, long mostBytes) {
+    private HeldRecords(List<HeldRecords> all, long maxBytes) {
         this.all = all;
-        this.mostBytes = mostBytes;
+        this.maxBytes = maxBytes;
     }
 
     /** One for each of so many shards, which share the bound. */
-    public static List<HeldRecords> ofShards(int shards, long mostBytes) {
+    public static List<HeldRecords> ofShards(int shards, long maxBytes) {
         List<HeldRecords> all = new ArrayList<>(shards);
         while (all.size() < shards) {
-            all.add(new HeldRecords(all, mostBytes));
+            all.add(new HeldRecords(all, maxBytes));
         }
         return List.copyOf(all);
     }
@@ -47,11 +47,11 @@ public final class HeldRecords {
 
     /** Whether requests are to be shed until some have ended. */
     public boolean areTooMany() {
-        return bytes() >= mostBytes;
+        return bytes() >= maxBytes;
     }
 
     /** Those who have their answer get half, so that a slow replica sheds no request. */
     boolean leaveRoomToLinger() {
-        return bytes() <= mostBytes / 2;
+        return bytes() <= maxBytes / 2;
     }
 }

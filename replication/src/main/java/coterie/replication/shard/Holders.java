@@ -65,8 +65,8 @@ public final class Holders {
 
     /**
      * Whether all that may hold something of a partition are its replicas of now. While a change is
-     * under way, and until whoever lost a partition has dropped it, somebody else may hold what no
-     * replica has.
+     * in progress, and until whoever lost a partition has dropped it, somebody else may hold what
+     * no replica has.
      */
     public boolean areSettled() {
         return !rings.topology().isChanging() && rings.agreed().membership().dropping().isEmpty();
@@ -78,7 +78,7 @@ public final class Holders {
         return change != null && change.step() == Step.BEGIN && !change.isCancelled();
     }
 
-    /** Whether this node hands over what it holds, since it goes with the change under way. */
+    /** Whether this node hands over what it holds, since it goes with the change in progress. */
     public boolean isHandingOver() {
         Undertaking change = rings.agreed().membership().undertaking();
         return change != null

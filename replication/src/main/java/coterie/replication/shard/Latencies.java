@@ -22,21 +22,21 @@ import java.util.function.Predicate;
 public final class Latencies {
 
     /** The least and the most time to wait before a read is hedged. */
-    static final long LEAST_HEDGE_NANOS = 1_000_000;
+    static final long MIN_HEDGE_NANOS = 1_000_000;
 
-    static final long MOST_HEDGE_NANOS = 500_000_000;
+    static final long MAX_HEDGE_NANOS = 500_000_000;
 
     /** So long may a peer owe its answers until it counts as out of reach. */
-    public static final long MOST_SILENCE_NANOS = 500_000_000L;
+    public static final long MAX_SILENCE_NANOS = 500_000_000L;
 
-    /** The share of a request's time after which its patience ends anyway. */
-    private static final int PATIENCE_SHARE = 3;
+    /** The share of a request's time after which its timeout ends anyway. */
+    private static final int TIMEOUT_SHARE = 3;
 
     /**
      * Whoever has owed one for longer, and is still connected, is there: the answer was lost. By
      * then the transport has given up a connection on which nothing is heard.
      */
-    static final long LOST_ANSWER_NANOS = 6_000_000_000L;
+    static final long LOST_RESPONSE_NANOS = 6_000_000_000L;
 
     /** For so long a peer is asked last that was found to be behind. */
     private static final long BEHIND_NANOS = 1_000_000_000L;
@@ -60,19 +60,19 @@ public final class Latencies {
 
         long silentNanos(long now) {
             long silent = owes ? now - owesSinceNanos : 0;
-            return silent > LOST_ANSWER_NANOS ? 0 : silent;
+            return silent > LOST_RESPONSE_NANOS ? 0 : silent;
         }
     }
 
     /** How long a request of so much time waits for a silent node until it asks another one. */
-    public static long patienceNanos(long timeoutNanos) {
-        return Math.min(MOST_SILENCE_NANOS, timeoutNanos / PATIENCE_SHARE);
+    public static long waitNanos(long timeoutNanos) {
+        return Math.min(MAX_SILENCE_NANOS, timeoutNanos / TIMEOUT_SHARE);
     }
 
     /** The peer was asked something to which it owes an answer at once. */
     void asked(NodeId peer, long now) {
         Peer asked = peers.computeIfAbsent(peer, _ -> new Peer());
-        if (!asked.owes || now - asked.owesSinceNanos > LOST_ANSWER_NANOS) {
+        if (!asked.owes || now - asked.owesSinceNanos > LOST_RESPONSE_NANOS) {
             asked.owes = true;
             asked.owesSinceNanos = now;
         }
@@ -114,7 +114,7 @@ public final class Latencies {
     /** Whether the peer has owed every answer for so long that others are to be asked. */
     boolean isSilent(NodeId peer, long now) {
         Peer seen = peers.get(peer);
-        return seen != null && seen.silentNanos(now) >= MOST_SILENCE_NANOS;
+        return seen != null && seen.silentNanos(now) >= MAX_SILENCE_NANOS;
     }
 
     void observe(NodeId peer, long nanos) {
@@ -122,8 +122,7 @@ public final class Latencies {
         seen.meanNanos += MEAN_WEIGHT * (nanos - seen.meanNanos);
         double step = STEP * seen.percentileNanos;
         seen.percentileNanos += nanos > seen.percentileNanos ? step : -step / ABOVE_TO_BELOW;
-        seen.percentileNanos =
-                Math.clamp(seen.percentileNanos, LEAST_HEDGE_NANOS, MOST_HEDGE_NANOS);
+        seen.percentileNanos = Math.clamp(seen.percentileNanos, MIN_HEDGE_NANOS, MAX_HEDGE_NANOS);
     }
 
     /** The recent mean in nanoseconds; a guess for a peer that has not answered yet. */
@@ -159,7 +158,7 @@ public final class Latencies {
             return FIRST_GUESS_NANOS;
         }
         if (seen.wasBehind && now - seen.behindNanos < BEHIND_NANOS) {
-            return MOST_SILENCE_NANOS;
+            return MAX_SILENCE_NANOS;
         }
         long silent = seen.silentNanos(now);
         return silent > seen.percentileNanos

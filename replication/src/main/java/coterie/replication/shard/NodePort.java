@@ -19,7 +19,7 @@ public interface NodePort {
     /** Whether the node may answer strict requests, by the first shard's clock. */
     boolean mayServeStrict(long nowNanos);
 
-    /** Whether the node knows by now if its folder was rolled back. */
+    /** Whether the node knows by now if its directory was rolled back. */
     boolean knowsItsAge();
 
     /** Whether it has that knowledge from another member, and not from waiting in vain. */
@@ -27,7 +27,7 @@ public interface NodePort {
 
     /**
      * Asks the member for what is agreed on: it is said to go by a newer ring. Any number of calls
-     * cost one question at a time.
+     * cost one request at a time.
      */
     void fetchRing(NodeId from);
 

@@ -33,12 +33,12 @@ public abstract class Operation<T> {
     private final long deadline;
     private final Tracer tracer;
     private final Consumer<T> listener;
-    private final List<Long> questions = new ArrayList<>(2);
+    private final List<Long> requests = new ArrayList<>(2);
     private final List<Environment.Timer> timers = new ArrayList<>(2);
     private long heldBytes;
     private int forgotten;
     private boolean ended;
-    private boolean isUnderWay;
+    private boolean isInProgress;
     @Nullable Operation<?> previous;
     @Nullable Operation<?> next;
 
@@ -59,7 +59,7 @@ public abstract class Operation<T> {
 
     /**
      * The shard goes by another ring from now on, and so does this operation, which has not ended.
-     * Most have nothing to change: the few questions that are refused are as good as lost.
+     * Most have nothing to change: the few requests that are rejected are as good as lost.
      */
     protected void ringChanged() {}
 
@@ -91,7 +91,7 @@ public abstract class Operation<T> {
 
     /** Counts a record of this size as held until the end, in the place of a smaller one. */
     protected final void hold(long bytes) {
-        if (!ended && bytes > heldBytes && bytes >= HeldRecords.LEAST_COUNTED_BYTES) {
+        if (!ended && bytes > heldBytes && bytes >= HeldRecords.MIN_COUNTED_BYTES) {
             shard.heldRecords().add(bytes - heldBytes);
             heldBytes = bytes;
         }
@@ -111,7 +111,7 @@ public abstract class Operation<T> {
 
     /** Whether the node has room for one more record of this size. */
     protected final boolean mayHold(long bytes) {
-        return bytes < HeldRecords.LEAST_COUNTED_BYTES || !shard.heldRecords().areTooMany();
+        return bytes < HeldRecords.MIN_COUNTED_BYTES || !shard.heldRecords().areTooMany();
     }
 
     protected final boolean hasRoomToLinger() {
@@ -120,9 +120,9 @@ public abstract class Operation<T> {
 
     /** Sees to it that the operation ends. */
     protected final void armDeadline() {
-        if (!ended && !isUnderWay) {
-            isUnderWay = true;
-            shard.underWay().add(this);
+        if (!ended && !isInProgress) {
+            isInProgress = true;
+            shard.inProgress().add(this);
         }
         after(remainingNanos(), this::expired);
     }
@@ -137,16 +137,16 @@ public abstract class Operation<T> {
     }
 
     /**
-     * Puts a question to a peer, unless there is no connection to it or the operation has ended;
+     * Puts a request to a peer, unless there is no connection to it or the operation has ended;
      * false then.
      */
     protected final <R extends Reply> boolean ask(
-            NodeId peer, LongFunction<? extends Request<R>> question, Calls.Asker<R> asker) {
+            NodeId peer, LongFunction<? extends Request<R>> query, Calls.Asker<R> asker) {
         if (ended || !shard.canSendTo(peer)) {
             return false;
         }
         if (!shard.environment().isCongested(peer)) {
-            questions.add(shard.calls().ask(peer, question, asker));
+            requests.add(shard.calls().ask(peer, query, asker));
             return true;
         }
         // Back-pressure: the operation keeps its record, and so delays the admission of others.
@@ -154,7 +154,7 @@ public abstract class Operation<T> {
         after(
                 CONGESTION_PAUSE_NANOS,
                 () -> {
-                    if (forgotten == forgottenBefore && !ask(peer, question, asker)) {
+                    if (forgotten == forgottenBefore && !ask(peer, query, asker)) {
                         asker.failed(peer, ReplicaState.UNREACHABLE);
                     }
                 });
@@ -175,8 +175,8 @@ public abstract class Operation<T> {
                     }
 
                     @Override
-                    public void refused(NodeId from, Reply.Refused refused) {
-                        onFailure.accept(new NoReply(refused.reason().state(), refused));
+                    public void rejected(NodeId from, Reply.Refused rejected) {
+                        onFailure.accept(new NoReply(rejected.reason().state(), rejected));
                     }
 
                     @Override
@@ -198,12 +198,12 @@ public abstract class Operation<T> {
                 failure -> isUp.accept(failure.rejection() != null));
     }
 
-    /** Does not wait for the answers to its questions any more. */
-    protected final void forgetQuestions() {
-        for (int i = 0; i < questions.size(); i++) {
-            shard.calls().forget(questions.get(i));
+    /** Does not wait for the answers to its requests any more. */
+    protected final void forgetRequests() {
+        for (int i = 0; i < requests.size(); i++) {
+            shard.calls().forget(requests.get(i));
         }
-        questions.clear();
+        requests.clear();
         forgotten++;
     }
 
@@ -218,13 +218,13 @@ public abstract class Operation<T> {
     protected final void end() {
         if (!ended) {
             ended = true;
-            if (isUnderWay) {
-                shard.underWay().remove(this);
+            if (isInProgress) {
+                shard.inProgress().remove(this);
             }
             if (heldBytes > 0) {
                 shard.heldRecords().add(-heldBytes);
             }
-            forgetQuestions();
+            forgetRequests();
             for (int i = 0; i < timers.size(); i++) {
                 timers.get(i).cancel();
             }

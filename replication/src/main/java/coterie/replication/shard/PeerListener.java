@@ -20,7 +20,7 @@ public interface PeerListener {
     void disconnected(NodeId peer);
 
     /**
-     * A peer refuses this node as a former member: one that has left the cluster or was removed,
+     * A peer rejects this node as a former member: one that has left the cluster or was removed,
      * and whose name is never given again. It comes after each attempt to connect that ends so, and
      * is what one peer says, over a connection on which nobody proves a name.
      *
@@ -31,7 +31,7 @@ public interface PeerListener {
 
     /**
      * One who is no member, as far as this node knows, says that it belongs to the cluster, and
-     * goes by a newer ring. It is refused; but this node may have missed, or forgotten, that it
+     * goes by a newer ring. It is rejected; but this node may have missed, or forgotten, that it
      * came. It is what a stranger says, and proves nothing.
      */
     default void ahead(NodeId stranger, Epoch epoch) {}

@@ -96,11 +96,11 @@ public abstract class ReplicationOperation<T> extends Operation<T>
         heard(from, ReplicaState.OK);
     }
 
-    /** Where it was refused for a ring that is still to come, {@link #ringChanged} sees to it. */
+    /** Where it was rejected for a ring that is still to come, {@link #ringChanged} sees to it. */
     @Override
-    public final void refused(NodeId from, Reply.Refused refused) {
-        if (!shard().isToCome(from, refused)) {
-            failed(from, refused.reason().state());
+    public final void rejected(NodeId from, Reply.Refused rejected) {
+        if (!shard().isToCome(from, rejected)) {
+            failed(from, rejected.reason().state());
         }
     }
 

@@ -31,7 +31,7 @@ public final class ShardContext {
     private final Holders holders;
     private final Latencies latencies = new Latencies();
     private final Calls calls;
-    private final UnderWay underWay = new UnderWay();
+    private final UnderWay inProgress = new UnderWay();
     private final HeldRecords heldRecords;
     private final PositionReports positions;
     private final InFlight inFlight;
@@ -42,7 +42,7 @@ public final class ShardContext {
     /**
      * @param rings those that the shard's requests go by
      * @param budget the shard's own
-     * @param number the shard's, which stands in the ids of its questions
+     * @param number the shard's, which stands in the ids of its requests
      */
     public ShardContext(
             NodePort node,
@@ -103,7 +103,7 @@ public final class ShardContext {
         return holders;
     }
 
-    /** The questions to other nodes that are not answered yet. */
+    /** The requests to other nodes that are not answered yet. */
     public Calls calls() {
         return calls;
     }
@@ -113,8 +113,8 @@ public final class ShardContext {
     }
 
     /** The operations that have not ended. */
-    public UnderWay underWay() {
-        return underWay;
+    public UnderWay inProgress() {
+        return inProgress;
     }
 
     /** The clients' requests that are not answered yet. */
@@ -202,7 +202,7 @@ public final class ShardContext {
         }
     }
 
-    /** Whether the node knows by now if its folder was rolled back. */
+    /** Whether the node knows by now if its directory was rolled back. */
     public boolean knowsItsAge() {
         return node.knowsItsAge();
     }
@@ -236,13 +236,13 @@ public final class ShardContext {
     }
 
     /**
-     * Whether a node has refused a request since it goes by a ring that is still to come here. The
+     * Whether a node has rejected a request since it goes by a ring that is still to come here. The
      * ring is fetched then, and {@link Operation#ringChanged} follows.
      */
-    public boolean isToCome(NodeId from, Reply.Refused refused) {
+    public boolean isToCome(NodeId from, Reply.Refused rejected) {
         boolean isToCome =
-                refused.reason() == Reply.Reason.OTHER_EPOCH
-                        && refused.epoch().compareTo(epoch()) > 0;
+                rejected.reason() == Reply.Reason.OTHER_EPOCH
+                        && rejected.epoch().compareTo(epoch()) > 0;
         if (isToCome) {
             fetchRing(from);
         }

@@ -15,7 +15,7 @@ public final class UnderWay {
     /** The most that wait for late replies after their answer. */
     static final int MAX_LINGERING = 1_024;
 
-    /** The most read repairs under way, and the most surveys. */
+    /** The most read repairs in progress, and the most surveys. */
     private static final int MAX_AFTER_READS = 256;
 
     private final Set<Operation<?>> lingering = new LinkedHashSet<>();

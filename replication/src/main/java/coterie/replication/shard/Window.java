@@ -9,16 +9,16 @@ public final class Window {
     /** An eighth of the least backlog. The last record may go beyond it, so that any size moves. */
     public static final long BYTES = 4 << 20;
 
-    private final int mostRecords;
+    private final int maxRecords;
     private int records;
     private long bytes;
 
-    public Window(int mostRecords) {
-        this.mostRecords = mostRecords;
+    public Window(int maxRecords) {
+        this.maxRecords = maxRecords;
     }
 
     public boolean isFull() {
-        return records >= mostRecords || bytes >= BYTES;
+        return records >= maxRecords || bytes >= BYTES;
     }
 
     public boolean isEmpty() {

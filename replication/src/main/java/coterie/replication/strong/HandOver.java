@@ -33,21 +33,21 @@ final class HandOver extends Operation<RegisterOutcome>
     private static final long PAUSE_NANOS = 20_000_000L;
 
     /** How long a probe is waited for: so often as long as the node usually takes. */
-    private static final int PATIENCE = 4;
+    private static final int TIMEOUT_FACTOR = 4;
 
-    private static final long LEAST_PATIENCE_NANOS = 100_000_000L;
+    private static final long MIN_TIMEOUT_NANOS = 100_000_000L;
 
     /** After so long a node that has a repeatable request is asked whether it is still there. */
     private static final long WATCH_NANOS = 250_000_000L;
 
     /** The proposer gives up earlier by this share of the time, so that its answer arrives. */
-    private static final int ANSWER_SHARE = 20;
+    private static final int RESPONSE_SHARE = 20;
 
     private final StrongRequest request;
     private final Deque<NodeId> candidates;
     private final Map<NodeId, ReplicaState> states = new TreeMap<>();
 
-    /** How many nodes were handed the request and have neither answered nor refused. */
+    /** How many nodes were handed the request and have neither answered nor rejected. */
     private int holders;
 
     /** How many nodes were given up, which voids their timers. */
@@ -110,9 +110,8 @@ final class HandOver extends Operation<RegisterOutcome>
     private void ifUp(NodeId node, Runnable next) {
         Runnable lost = ofThisAttempt(() -> lose(node, ReplicaState.UNREACHABLE));
         // The timeout grows with each attempt, or a distant node would never be found.
-        long usual = PATIENCE * shard().latencies().hedgeAfterNanos(node);
-        Environment.Timer timeout =
-                after(Math.max(LEAST_PATIENCE_NANOS * (attempt + 1), usual), lost);
+        long usual = TIMEOUT_FACTOR * shard().latencies().hedgeAfterNanos(node);
+        Environment.Timer timeout = after(Math.max(MIN_TIMEOUT_NANOS * (attempt + 1), usual), lost);
         Runnable found = ofThisAttempt(next);
         probe(
                 node,
@@ -140,14 +139,14 @@ final class HandOver extends Operation<RegisterOutcome>
                 request.key(),
                 request.action(),
                 request.fence(),
-                millis - millis / ANSWER_SHARE,
+                millis - millis / RESPONSE_SHARE,
                 request.trace() != null);
     }
 
     private void lose(NodeId node, ReplicaState state) {
         tracer().heard(node, state);
         attempt++;
-        forgetQuestions();
+        forgetRequests();
         states.put(node, state);
         if (holders > 0 && !request.isRepeatable()) {
             finish(notMet());
@@ -166,10 +165,10 @@ final class HandOver extends Operation<RegisterOutcome>
 
     /** Nothing was begun there. */
     @Override
-    public void refused(NodeId from, Reply.Refused refused) {
+    public void rejected(NodeId from, Reply.Refused rejected) {
         holders--;
-        boolean _ = shard().isToCome(from, refused);
-        lose(from, refused.reason().state());
+        boolean _ = shard().isToCome(from, rejected);
+        lose(from, rejected.reason().state());
     }
 
     @Override

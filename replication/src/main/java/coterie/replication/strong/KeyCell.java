@@ -29,7 +29,7 @@ record KeyCell(long storedMillis, Register register) {
      */
     static final long RECEIPT_MILLIS = 10 * 60_000L;
 
-    /** For so long a tombstone or a promise stays, since its round may still be under way. */
+    /** For so long a tombstone or a promise stays, since its round may still be in progress. */
     private static final long ROUND_MILLIS = 1_000;
 
     /** About what a cell takes beside its value. */
@@ -49,7 +49,7 @@ record KeyCell(long storedMillis, Register register) {
     }
 
     /** Null also where the cell was damaged, and its replica has not voted since. */
-    static @Nullable KeyCell ifSound(Cell cell, PartitionState partition) {
+    static @Nullable KeyCell ifIntact(Cell cell, PartitionState partition) {
         KeyCell found = of(cell);
         boolean isDamaged =
                 found != null

@@ -33,7 +33,7 @@ final class KeyProposer implements Proposer.Port {
     private static final Backoff RETRIES = new Backoff(2_000_000L, 256_000_000L);
 
     /** A phase may take this share of a request's time before the round begins again. */
-    private static final int PATIENCE_SHARE = 3;
+    private static final int TIMEOUT_SHARE = 3;
 
     private final ShardContext shard;
     private final StrongReplica replica;
@@ -42,7 +42,7 @@ final class KeyProposer implements Proposer.Port {
     private final Owner owner;
     private final Proposer proposer = new Proposer(this);
     private Map<NodeId, ReplicaState> states = Map.of();
-    private long patienceNanos = Latencies.MOST_SILENCE_NANOS;
+    private long waitNanos = Latencies.MAX_SILENCE_NANOS;
     private int attempts;
     private int unanswered;
 
@@ -85,7 +85,7 @@ final class KeyProposer implements Proposer.Port {
 
     void propose(Wish wish, long timeoutNanos, Listener listener) {
         unanswered++;
-        patienceNanos = Math.max(patienceNanos, timeoutNanos / PATIENCE_SHARE);
+        waitNanos = Math.max(waitNanos, timeoutNanos / TIMEOUT_SHARE);
         Environment.Timer[] deadline = new Environment.Timer[1];
         Proposal proposal =
                 new Proposal(
@@ -117,12 +117,12 @@ final class KeyProposer implements Proposer.Port {
     }
 
     @Override
-    public void ask(Question question) {
+    public void ask(Question request) {
         shard.happened(
-                question instanceof Question.Accept ? Event.STRONG_ROUND : Event.STRONG_PREPARE);
-        Poll poll = new Answers(question).poll;
+                request instanceof Question.Accept ? Event.STRONG_ROUND : Event.STRONG_PREPARE);
+        Poll poll = new Answers(request).poll;
         states = poll.states();
-        poll.ask(electorate().members(), _ -> question);
+        poll.ask(electorate().members(), _ -> request);
     }
 
     @Override
@@ -132,7 +132,7 @@ final class KeyProposer implements Proposer.Port {
                         replica,
                         key,
                         proposal,
-                        Latencies.MOST_SILENCE_NANOS,
+                        Latencies.MAX_SILENCE_NANOS,
                         owner.traceOf(key),
                         () -> proposer.settle(proposal))
                 .start();
@@ -152,13 +152,13 @@ final class KeyProposer implements Proposer.Port {
     /** Receives the replicas' responses to one request. */
     private final class Answers implements Poll.Listener {
 
-        private final Question question;
+        private final Question request;
         private final Poll poll;
         private final long askedNanos = shard.environment().nanos();
 
-        Answers(Question question) {
-            this.question = question;
-            this.poll = new Poll(shard, replica, key, patienceNanos, owner.traceOf(key), this);
+        Answers(Question request) {
+            this.request = request;
+            this.poll = new Poll(shard, replica, key, waitNanos, owner.traceOf(key), this);
         }
 
         @Override
@@ -168,15 +168,13 @@ final class KeyProposer implements Proposer.Port {
                 ballots.met(promised);
                 // The others get as long again, but one that stands still is not waited for.
                 beginAgainAfter(shard.environment().nanos() - askedNanos);
-            } else if (proposer.isAsking(question)) {
-                proposer.answered(from, question, answer);
-                if (attempts > 0
-                        && answer instanceof Answer.Voted
-                        && !proposer.isAsking(question)) {
+            } else if (proposer.isAsking(request)) {
+                proposer.answered(from, request, answer);
+                if (attempts > 0 && answer instanceof Answer.Voted && !proposer.isAsking(request)) {
                     attempts = 0;
                     owner.waits(key, false);
                 }
-                if (!proposer.isAsking(question)) {
+                if (!proposer.isAsking(request)) {
                     poll.stopUnlessThereIsRoom();
                 }
             }
@@ -184,7 +182,7 @@ final class KeyProposer implements Proposer.Port {
 
         @Override
         public void over() {
-            if (proposer.isAsking(question)) {
+            if (proposer.isAsking(request)) {
                 owner.waits(key, true);
                 beginAgainAfter(0);
             }
@@ -197,7 +195,7 @@ final class KeyProposer implements Proposer.Port {
         }
 
         private void beginAgain() {
-            if (!proposer.isAsking(question)) {
+            if (!proposer.isAsking(request)) {
                 return;
             }
             if (StrongKeySpace.areFull(shard, key, states)) {

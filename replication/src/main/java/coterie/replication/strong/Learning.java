@@ -101,7 +101,7 @@ final class Learning {
      */
     void step(LongConsumer next) {
         if (!StrongKeySpace.mayTakePart(shard)) {
-            // The folder may turn out to be an old copy, and all that it learned would be void.
+            // The directory may turn out to be an old copy, and all that it learned would be void.
             shard.environment().after(0, () -> pause(next));
             return;
         }
@@ -167,7 +167,7 @@ final class Learning {
         Consumer<Boolean> taken =
                 isTaken -> {
                     if (isTaken) {
-                        goOnAfter(source, page.resumeAfter());
+                        continueAfter(source, page.resumeAfter());
                         next.accept(shard.budget().spend(bytes));
                     } else {
                         pause(next);
@@ -182,7 +182,7 @@ final class Learning {
                 .isPresent();
     }
 
-    private void goOnAfter(NodeId source, @Nullable Key last) {
+    private void continueAfter(NodeId source, @Nullable Key last) {
         failures = 0;
         if (last == null) {
             sources.remove(source);

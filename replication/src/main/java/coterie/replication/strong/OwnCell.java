@@ -79,8 +79,8 @@ record OwnCell(long disk, @Nullable PartitionState state) {
         if (start == null) {
             start =
                     agreed.replacedAt() == null
-                            ? PartitionState.founding(epoch, part)
-                            : PartitionState.founding(0, Part.NONE);
+                            ? PartitionState.initial(epoch, part)
+                            : PartitionState.initial(0, Part.NONE);
         }
         OwnCell after =
                 new OwnCell(

@@ -53,16 +53,16 @@ final class Poll extends Operation<Void> implements Calls.Asker<RegisterReply.Sa
 
     /**
      * @param own this node's own replica
-     * @param patienceNanos how long they are waited for
+     * @param timeoutNanos how long they are waited for
      */
     Poll(
             ShardContext shard,
             StrongReplica own,
             Key key,
-            long patienceNanos,
+            long timeoutNanos,
             @Nullable Trace trace,
             Listener listener) {
-        super(shard, patienceNanos, trace, _ -> listener.over());
+        super(shard, timeoutNanos, trace, _ -> listener.over());
         this.own = own;
         this.key = key;
         this.epoch = shard.epoch();
@@ -74,7 +74,7 @@ final class Poll extends Operation<Void> implements Calls.Asker<RegisterReply.Sa
             ShardContext shard,
             StrongReplica own,
             Key key,
-            Question question,
+            Question query,
             Consumer<List<Answer>> done) {
         List<Answer> answers = new ArrayList<>();
         Listener gathering =
@@ -90,37 +90,37 @@ final class Poll extends Operation<Void> implements Calls.Asker<RegisterReply.Sa
                     }
                 };
         new Poll(shard, own, key, Proposers.BACKGROUND_NANOS, null, gathering)
-                .ask(StrongKeySpace.electorate(shard, key).members(), _ -> question);
+                .ask(StrongKeySpace.electorate(shard, key).members(), _ -> query);
     }
 
-    /** What became of each question. */
+    /** What became of each request. */
     Map<NodeId, ReplicaState> states() {
         return states;
     }
 
-    /** Puts its question to each of these, none of which was asked before. */
-    void ask(List<NodeId> replicas, Function<NodeId, Question> questions) {
+    /** Puts its request to each of these, none of which was asked before. */
+    void ask(List<NodeId> replicas, Function<NodeId, Question> requests) {
         if (states.isEmpty()) {
             armDeadline();
         }
         outstanding += replicas.size();
         for (NodeId replica : replicas) {
-            Question question = questions.apply(replica);
-            if (question instanceof Question.Accept accept) {
+            Question query = requests.apply(replica);
+            if (query instanceof Question.Accept accept) {
                 hold(accept.state().valueBytes());
             }
             states.put(replica, ReplicaState.PENDING);
-            tracer().asked(Target.primary(replica), nameOf(question));
+            tracer().asked(Target.primary(replica), nameOf(query));
             if (replica.equals(shard().self())) {
-                own.answer(request(0, question), this::heardOwn);
-            } else if (!ask(replica, id -> request(id, question), this)) {
+                own.answer(request(0, query), this::heardOwn);
+            } else if (!ask(replica, id -> request(id, query), this)) {
                 failed(replica, ReplicaState.UNREACHABLE);
             }
         }
     }
 
-    private static String nameOf(Question question) {
-        return switch (question) {
+    private static String nameOf(Question query) {
+        return switch (query) {
             case Question.Prepare _ -> "prepare";
             case Question.Accept _ -> "accept";
             default -> "read";
@@ -137,15 +137,15 @@ final class Poll extends Operation<Void> implements Calls.Asker<RegisterReply.Sa
                 });
     }
 
-    private RegisterRequest.Ask request(long id, Question question) {
-        return new RegisterRequest.Ask(id, epoch, key, question, remainingMillis());
+    private RegisterRequest.Ask request(long id, Question query) {
+        return new RegisterRequest.Ask(id, epoch, key, query, remainingMillis());
     }
 
     private void heardOwn(Reply reply) {
         if (reply instanceof RegisterReply.Said said) {
             answered(shard().self(), said);
-        } else if (reply instanceof Reply.Refused refused) {
-            refused(shard().self(), refused);
+        } else if (reply instanceof Reply.Refused rejected) {
+            rejected(shard().self(), rejected);
         }
     }
 
@@ -179,9 +179,9 @@ final class Poll extends Operation<Void> implements Calls.Asker<RegisterReply.Sa
     }
 
     @Override
-    public void refused(NodeId from, Reply.Refused refused) {
-        boolean _ = shard().isToCome(from, refused);
-        failed(from, refused.reason().state());
+    public void rejected(NodeId from, Reply.Refused rejected) {
+        boolean _ = shard().isToCome(from, rejected);
+        failed(from, rejected.reason().state());
     }
 
     @Override

@@ -88,7 +88,7 @@ final class Proposers implements KeyProposer.Owner {
                         replica,
                         key,
                         proposal,
-                        Latencies.patienceNanos(timeoutNanos),
+                        Latencies.waitNanos(timeoutNanos),
                         trace,
                         unsettled)
                 .tellingAges(ages)

@@ -24,7 +24,7 @@ import java.util.function.UnaryOperator;
 final class ReceiptArchive {
 
     /** The receipts of so many keys are on their way here at once. */
-    private static final int MOST_KEYS = 16;
+    private static final int MAX_KEYS = 16;
 
     private static final String BUCKET = Key.OWN_BUCKET + "receipts";
 
@@ -52,7 +52,7 @@ final class ReceiptArchive {
 
     /** Archives the receipts if they are due, and only then takes them out of their register. */
     void move(Key key, Receipts seen) {
-        if (!seen.areDue() || moving.size() == MOST_KEYS || !moving.add(key)) {
+        if (!seen.areDue() || moving.size() == MAX_KEYS || !moving.add(key)) {
             return;
         }
         List<Boolean> stored = new ArrayList<>();

@@ -31,10 +31,10 @@ import java.util.function.UnaryOperator;
 final class RegisterRepair {
 
     /** So many keys that requests came across are repaired at once; a sweep finds the others. */
-    private static final int MOST_KEYS = 16;
+    private static final int MAX_KEYS = 16;
 
-    /** A damaged replica refuses the first round, which tells how high the next one has to be. */
-    private static final int MOST_ROUNDS = 4;
+    /** A damaged replica rejects the first round, which tells how high the next one has to be. */
+    private static final int MAX_ROUNDS = 4;
 
     /** How long the replicas beyond a majority are given to vote. */
     private static final long VOTE_NANOS = 50_000_000L;
@@ -43,7 +43,7 @@ final class RegisterRepair {
     private final StrongReplica replica;
     private final Proposers proposers;
     private final Cleanup cleanup;
-    private final Set<Key> underWay = new HashSet<>();
+    private final Set<Key> inProgress = new HashSet<>();
 
     RegisterRepair(
             ShardContext shard, StrongReplica replica, Proposers proposers, Cleanup cleanup) {
@@ -55,11 +55,11 @@ final class RegisterRepair {
 
     /** Repairs the key within the background's budget, if there is room. */
     void soon(Key key) {
-        if (underWay.size() < MOST_KEYS && underWay.add(key)) {
+        if (inProgress.size() < MAX_KEYS && inProgress.add(key)) {
             shard.environment()
                     .after(
                             shard.budget().spendOnWrite(0),
-                            () -> repair(key, _ -> underWay.remove(key)));
+                            () -> repair(key, _ -> inProgress.remove(key)));
         }
     }
 
@@ -80,18 +80,18 @@ final class RegisterRepair {
 
     private void judge(
             Key key, Ballot newest, List<Answer.Known> known, int rounds, Consumer<Boolean> done) {
-        boolean isSound =
+        boolean isIntact =
                 !known.isEmpty()
                         && known.stream()
                                 .allMatch(one -> one.voted() && !newest.isAbove(one.ballot()));
         boolean isPossible =
                 known.stream().filter(Answer.Known::whole).count()
                         >= StrongKeySpace.electorate(shard, key).majority();
-        if (isSound && rounds > 0) {
+        if (isIntact && rounds > 0) {
             shard.happened(Event.STRONG_KEY_REPAIRED);
         }
-        if (isSound || !isPossible || rounds == MOST_ROUNDS) {
-            done.accept(isSound);
+        if (isIntact || !isPossible || rounds == MAX_ROUNDS) {
+            done.accept(isIntact);
             return;
         }
         Runnable lookAgain =
@@ -147,12 +147,12 @@ final class RegisterRepair {
         return known.stream().max(Comparator.comparing(Answer.Known::ballot));
     }
 
-    private void ask(Key key, Question question, Consumer<List<Answer.Known>> heard) {
+    private void ask(Key key, Question request, Consumer<List<Answer.Known>> heard) {
         Poll.all(
                 shard,
                 replica,
                 key,
-                question,
+                request,
                 answers ->
                         heard.accept(
                                 answers.stream()

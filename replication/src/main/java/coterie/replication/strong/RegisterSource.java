@@ -27,9 +27,9 @@ record RegisterSource(ShardContext shard, StrongPartitions partitions, Upkeep up
 
     /** Sends its registers to one who has to learn, if they are all there is to know. */
     void fetch(RegisterRequest.Fetch request, Consumer<Reply> listener) {
-        Reply refusal = refusal(request, request.partition(), request.salvages());
-        if (refusal != null) {
-            listener.accept(refusal);
+        Reply rejection = rejection(request, request.partition(), request.salvages());
+        if (rejection != null) {
+            listener.accept(rejection);
             return;
         }
         CellScan scan =
@@ -42,20 +42,20 @@ record RegisterSource(ShardContext shard, StrongPartitions partitions, Upkeep up
         shard.engine().scan(scan, page -> listener.accept(reply(request, state, page)));
     }
 
-    private @Nullable Reply refusal(
+    private @Nullable Reply rejection(
             RegisterRequest<?> request, PartitionId partition, boolean salvages) {
-        Reply refusal = StrongReplica.refusal(shard, request);
-        if (refusal != null) {
-            return refusal;
+        Reply rejection = StrongReplica.rejection(shard, request);
+        if (rejection != null) {
+            return rejection;
         }
         PartitionState state = partitions.state(partition);
         if (state == null || state.part() != Part.MEMBER) {
-            return refused(request, Reason.NOT_READY);
+            return rejected(request, Reason.NOT_READY);
         }
-        return state.whole() || salvages ? null : refused(request, Reason.STORAGE_FAILED);
+        return state.whole() || salvages ? null : rejected(request, Reason.STORAGE_FAILED);
     }
 
-    private Reply refused(RegisterRequest<?> request, Reason reason) {
+    private Reply rejected(RegisterRequest<?> request, Reason reason) {
         return new Reply.Refused(request.id(), shard.epoch(), reason);
     }
 
@@ -63,19 +63,19 @@ record RegisterSource(ShardContext shard, StrongPartitions partitions, Upkeep up
             RegisterRequest.Fetch request,
             PartitionState state,
             @Nullable Page<CellScan.Entry, Key> page) {
-        Reply refusal = refusal(request, request.partition(), request.salvages());
-        if (refusal != null || page == null) {
-            return refusal != null ? refusal : refused(request, Reason.OVERLOADED);
+        Reply rejection = rejection(request, request.partition(), request.salvages());
+        if (rejection != null || page == null) {
+            return rejection != null ? rejection : rejected(request, Reason.OVERLOADED);
         }
         List<Held> registers = new ArrayList<>();
         boolean isDamaged = false;
         for (CellScan.Entry entry : page.entries()) {
-            KeyCell cell = KeyCell.ifSound(entry.cell(), state);
+            KeyCell cell = KeyCell.ifIntact(entry.cell(), state);
             if (cell == null) {
                 isDamaged = true;
                 upkeep.repair(entry.key());
             } else if (cell.isOf(state) || !state.whole()) {
-                // What a folder held that was put back is the best that is left to salvage.
+                // What a directory held that was put back is the best that is left to salvage.
                 Register register = cell.register();
                 registers.add(
                         new Held(
@@ -84,16 +84,16 @@ record RegisterSource(ShardContext shard, StrongPartitions partitions, Upkeep up
             }
         }
         return isDamaged && !request.salvages()
-                ? refused(request, Reason.STORAGE_FAILED)
+                ? rejected(request, Reason.STORAGE_FAILED)
                 : new RegisterReply.Registers(
                         request.id(), request.epoch(), registers, page.resumeAfter());
     }
 
     /** Says of which keys it holds less than the sender. */
     void compare(RegisterRequest.Compare request, Consumer<Reply> listener) {
-        Reply refusal = refusal(request, request.partition(), false);
-        if (refusal != null || request.ballots().isEmpty()) {
-            listener.accept(refusal != null ? refusal : refused(request, Reason.MISDIRECTED));
+        Reply rejection = rejection(request, request.partition(), false);
+        if (rejection != null || request.ballots().isEmpty()) {
+            listener.accept(rejection != null ? rejection : rejected(request, Reason.MISDIRECTED));
             return;
         }
         PartitionState state = Objects.requireNonNull(partitions.state(request.partition()));

@@ -34,8 +34,8 @@ final class StrongKeySpace {
     }
 
     /**
-     * Whether this node's registers may be trusted. An old folder has forgotten its promises, and
-     * only another member can tell; waiting for one costs nothing where each quorum needs one.
+     * Whether this node's registers may be trusted. An old directory has forgotten its promises,
+     * and only another member can tell; waiting for one costs nothing where each quorum needs one.
      */
     static boolean mayTakePart(ShardContext shard) {
         return shard.knowsItsAge()

@@ -59,7 +59,7 @@ record StrongListing(
     }
 
     @Override
-    public Request<Listed> question(Request.ListKeys keys) {
+    public Request<Listed> query(Request.ListKeys keys) {
         return new ListRegisters(keys);
     }
 
@@ -70,19 +70,19 @@ record StrongListing(
 
     /** A replica that is on its way to the epoch, or has yet to learn, may soon be there. */
     @Override
-    public boolean mayPass(Reason refusal) {
-        return switch (refusal) {
+    public boolean mayPass(Reason rejection) {
+        return switch (rejection) {
             case OVERLOADED, NOT_READY, OTHER_EPOCH -> true;
             case UNSUPPORTED, FULL, EXPIRED, STORAGE_FAILED, MISDIRECTED -> false;
         };
     }
 
-    /** Answers with {@link Listed}, or refuses. */
+    /** Answers with {@link Listed}, or rejects. */
     void answer(ListRegisters request, Consumer<Reply> listener) {
         Request.ListKeys keys = request.keys();
-        Reply refusal = StrongReplica.refusal(shard, request);
-        if (refusal != null) {
-            listener.accept(refusal);
+        Reply rejection = StrongReplica.rejection(shard, request);
+        if (rejection != null) {
+            listener.accept(rejection);
         } else {
             Listing listing =
                     new Listing(
@@ -125,7 +125,7 @@ record StrongListing(
                             if (failed.size() == held.size()) {
                                 listener.accept(
                                         failed.contains(true)
-                                                ? refused(request, Reason.NOT_READY)
+                                                ? rejected(request, Reason.NOT_READY)
                                                 : new Listed(
                                                         listed.id(),
                                                         listed.epoch(),
@@ -135,7 +135,7 @@ record StrongListing(
                         }));
     }
 
-    private Reply refused(ListRegisters request, Reason reason) {
+    private Reply rejected(ListRegisters request, Reason reason) {
         return new Reply.Refused(request.id(), shard.epoch(), reason);
     }
 
@@ -143,21 +143,21 @@ record StrongListing(
     private Reply reply(
             ListRegisters request, CellListing.@Nullable Result cells, Map<Integer, Key> held) {
         if (cells == null) {
-            return refused(request, Reason.OVERLOADED);
+            return rejected(request, Reason.OVERLOADED);
         }
         if (!request.epoch().equals(shard.epoch())) {
-            return refused(request, Reason.OTHER_EPOCH);
+            return rejected(request, Reason.OTHER_EPOCH);
         }
         PartitionState partition = Acceptors.now(shard).partition(cells.own());
         if (partition == null || (partition.part() == Part.MEMBER && !partition.whole())) {
-            return refused(request, Reason.NOT_READY);
+            return rejected(request, Reason.NOT_READY);
         }
         List<Listed.Entry> entries = new ArrayList<>(cells.page().entries().size());
         for (CellScan.Entry entry : cells.page().entries()) {
-            KeyCell cell = KeyCell.ifSound(entry.cell(), partition);
+            KeyCell cell = KeyCell.ifIntact(entry.cell(), partition);
             if (cell == null) {
                 upkeep.repair(entry.key());
-                return refused(request, Reason.STORAGE_FAILED);
+                return rejected(request, Reason.STORAGE_FAILED);
             }
             Register register = cell.register();
             boolean isGone = !cell.isOf(partition);

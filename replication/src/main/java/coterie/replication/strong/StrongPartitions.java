@@ -33,7 +33,7 @@ final class StrongPartitions {
     private static final long RETRY_NANOS = 100_000_000L;
 
     /** So many partitions fetch a page at once. */
-    private static final int MOST_FETCHING = 4;
+    private static final int MAX_FETCHING = 4;
 
     private final ShardContext shard;
     private final List<PartitionId> partitions;
@@ -44,7 +44,7 @@ final class StrongPartitions {
      */
     private final Map<PartitionId, PartitionState> states = new TreeMap<>();
 
-    /** Of which all is known that was chosen before the change under way. */
+    /** Of which all is known that was chosen before the change in progress. */
     private final Set<PartitionId> learned = new TreeSet<>();
 
     private final Set<PartitionId> toLearn = new TreeSet<>();
@@ -71,7 +71,7 @@ final class StrongPartitions {
         this.jobs =
                 new JobQueue<>(
                         shard.environment(),
-                        MOST_FETCHING,
+                        MAX_FETCHING,
                         (learning, next) -> learning.step(next::accept),
                         this::stepped);
         this.left = shard.rings().agreed().strong().areInUse() ? partitions.size() : 0;
@@ -114,8 +114,8 @@ final class StrongPartitions {
     void checkOwnCell(PartitionId partition) {
         if (states.containsKey(partition)) {
             Consumer<Boolean> found =
-                    jobs.untilCleared(isSound -> {
-                        if (!isSound) {
+                    jobs.untilCleared(isIntact -> {
+                        if (!isIntact) {
                             lostOwnCell();
                         }
                     });

@@ -38,14 +38,14 @@ final class StrongRead implements Poll.Listener {
             StrongReplica own,
             Key key,
             Proposal proposal,
-            long patienceNanos,
+            long timeoutNanos,
             @Nullable Trace trace,
             Runnable unsettled) {
         this.shard = shard;
         this.electorate = StrongKeySpace.electorate(shard, key);
         this.reading = new Reading(electorate, proposal);
         this.unsettled = unsettled;
-        this.poll = new Poll(shard, own, key, patienceNanos, trace, this);
+        this.poll = new Poll(shard, own, key, timeoutNanos, trace, this);
     }
 
     /**

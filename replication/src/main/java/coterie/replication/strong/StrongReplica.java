@@ -43,19 +43,19 @@ final class StrongReplica {
         this.upkeep = upkeep;
     }
 
-    /** Answers with {@link RegisterReply.Said}, or refuses; what was promised is durable then. */
+    /** Answers with {@link RegisterReply.Said}, or rejects; what was promised is durable then. */
     void answer(RegisterRequest.Ask request, Consumer<Reply> listener) {
-        Reply refusal = refusal(shard, request);
-        if (refusal != null) {
-            listener.accept(refusal);
-        } else if (request.question() instanceof Question.Read
-                || request.question() instanceof Question.Hold) {
+        Reply rejection = rejection(shard, request);
+        if (rejection != null) {
+            listener.accept(rejection);
+        } else if (request.request() instanceof Question.Read
+                || request.request() instanceof Question.Hold) {
             shard.engine()
                     .readCells(
                             request.key(),
                             (own, ofKey) ->
                                     listener.accept(reply(request, read(request, own, ofKey))));
-        } else if (request.question() instanceof Question.Prepare) {
+        } else if (request.request() instanceof Question.Prepare) {
             // A promise rewrites the whole cell, and without one nobody could delete on a full
             // disk.
             shard.engine()
@@ -67,7 +67,7 @@ final class StrongReplica {
                                             ofKey.sizeBytes(),
                                             !(ofKey instanceof Cell.Missing),
                                             listener));
-        } else if (request.question() instanceof Question.Accept accept
+        } else if (request.request() instanceof Question.Accept accept
                 && accept.state().valueBytes() > 0) {
             vote(request, accept.state().valueBytes(), listener);
         } else {
@@ -82,7 +82,8 @@ final class StrongReplica {
                 bytes,
                 false,
                 reply -> {
-                    if (reply instanceof Reply.Refused refused && refused.reason() == Reason.FULL) {
+                    if (reply instanceof Reply.Refused rejected
+                            && rejected.reason() == Reason.FULL) {
                         voteFromReserve(request, bytes, reply, listener);
                     } else {
                         listener.accept(reply);
@@ -91,7 +92,7 @@ final class StrongReplica {
     }
 
     private void voteFromReserve(
-            RegisterRequest.Ask request, int bytes, Reply refusal, Consumer<Reply> listener) {
+            RegisterRequest.Ask request, int bytes, Reply rejection, Consumer<Reply> listener) {
         shard.engine()
                 .readCells(
                         request.key(),
@@ -103,13 +104,13 @@ final class StrongReplica {
                                     && bytes <= held.valueBytes()) {
                                 change(request, bytes, true, listener);
                             } else {
-                                listener.accept(refusal);
+                                listener.accept(rejection);
                             }
                         });
     }
 
     /** Null where the request may be served; a ring may come while the disk works, so ask twice. */
-    static @Nullable Reply refusal(ShardContext shard, RegisterRequest<?> request) {
+    static @Nullable Reply rejection(ShardContext shard, RegisterRequest<?> request) {
         if (!request.epoch().equals(shard.epoch())) {
             return new Reply.Refused(request.id(), shard.epoch(), Reason.OTHER_EPOCH);
         }
@@ -124,13 +125,13 @@ final class StrongReplica {
         if (partition == null) {
             return Optional.empty();
         }
-        Answer answer = acceptors.of(partition, ofKey).answer(request.question());
+        Answer answer = acceptors.of(partition, ofKey).answer(request.request());
         if (answer instanceof Answer.Holds(boolean isSo) && isSo) {
             KeyCell tombstone = KeyCell.of(ofKey);
             return Optional.of(new Answer.Holds(tombstone != null && tombstone.isOld(shard)));
         }
         // A repair asks for outlines alone, and so starts no further repair.
-        if (request.question() == Question.Read.READ
+        if (request.request() == Question.Read.READ
                 && answer instanceof Answer.Known known
                 && !known.voted()
                 && partition.whole()) {
@@ -144,9 +145,9 @@ final class StrongReplica {
             long bytes,
             boolean mayUseReserve,
             Consumer<Reply> listener) {
-        Reply refusal = refusal(shard, request);
-        if (refusal != null) {
-            listener.accept(refusal);
+        Reply rejection = rejection(shard, request);
+        if (rejection != null) {
+            listener.accept(rejection);
             return;
         }
         long deadline = shard.environment().nanos() + request.timeoutMillis() * 1_000_000L;
@@ -174,7 +175,7 @@ final class StrongReplica {
                 .change(
                         partition,
                         CellUpdate.of(
-                                bytes, mayUseReserve, update(request.key(), request.question())),
+                                bytes, mayUseReserve, update(request.key(), request.request())),
                         replying);
     }
 
@@ -182,21 +183,21 @@ final class StrongReplica {
      * A replica that is not whole promises nothing in a settled ring: the promise would count in no
      * quorum, and overwrite a register from which an operator may have to salvage the key.
      */
-    private Function<Cells, Optional<Answer>> update(Key key, Question question) {
+    private Function<Cells, Optional<Answer>> update(Key key, Question query) {
         Acceptors acceptors = Acceptors.now(shard);
-        boolean needsWhole = question instanceof Question.Prepare && acceptors.isSettled();
+        boolean needsWhole = query instanceof Question.Prepare && acceptors.isSettled();
         Function<Acceptor, Optional<Answer>> step =
                 acceptor ->
                         needsWhole && acceptor.register() == null && !acceptor.partition().whole()
                                 ? Optional.empty()
-                                : Optional.of(acceptor.answer(question));
+                                : Optional.of(acceptor.answer(query));
         return cells -> acceptors.change(cells, key, step);
     }
 
     private Reply reply(RegisterRequest.Ask request, Optional<Answer> answer) {
-        Reply refusal = refusal(shard, request);
-        if (refusal != null) {
-            return refusal;
+        Reply rejection = rejection(shard, request);
+        if (rejection != null) {
+            return rejection;
         }
         if (answer.isEmpty()) {
             upkeep.checkOwnCell(shard.rings().partitionOf(request.key()));
@@ -213,7 +214,7 @@ final class StrongReplica {
         Version version =
                 switch (answer) {
                     case Answer.Known known -> known.state().version();
-                    case Answer.Voted _ when request.question() instanceof Question.Accept accept ->
+                    case Answer.Voted _ when request.request() instanceof Question.Accept accept ->
                             accept.state().version();
                     default -> null;
                 };

@@ -94,7 +94,7 @@ final class Sweep {
         SortedMap<Key, Ballot> ballots = new TreeMap<>();
         for (CellScan.Entry entry : page.entries()) {
             long _ = shard.budget().spend(KeyCell.OVERHEAD_BYTES + entry.cell().sizeBytes());
-            KeyCell cell = KeyCell.ifSound(entry.cell(), state);
+            KeyCell cell = KeyCell.ifIntact(entry.cell(), state);
             if (state.part() == Part.NONE || (cell != null && !cell.isOf(state))) {
                 useless.add(entry.key());
             } else if (cell == null) {

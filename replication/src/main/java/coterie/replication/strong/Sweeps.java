@@ -25,7 +25,7 @@ final class Sweeps {
     static final long SETTLE_NANOS = 5_000_000_000L;
 
     /** So often a failed repair is tried again, ever later, before it is left to the rounds. */
-    private static final int MOST_RETRIES = 6;
+    private static final int MAX_RETRIES = 6;
 
     private static final Backoff RETRIES = new Backoff(SETTLE_NANOS / 2, Long.MAX_VALUE);
 
@@ -135,7 +135,7 @@ final class Sweeps {
 
     private void retryLater(PartitionId partition) {
         int failed = failures.merge(partition, 1, Integer::sum);
-        if (failed <= MOST_RETRIES) {
+        if (failed <= MAX_RETRIES) {
             jobs.addAfter(RETRIES.ceilingNanos(failed - 1), partition);
         }
     }

@@ -25,7 +25,7 @@ public final class Cleanup {
     private static final long TIMEOUT_NANOS = 10_000_000_000L;
 
     /** So many run at once; a sweep finds the others. */
-    private static final int MOST_RUNNING = 1_024;
+    private static final int MAX_RUNNING = 1_024;
 
     private final Site site;
     private final Map<Key, Environment.Timer> watched = new HashMap<>();
@@ -118,7 +118,7 @@ public final class Cleanup {
     }
 
     private void run(Runnable done, BiConsumer<Task, Runnable> work) {
-        if (running == MOST_RUNNING) {
+        if (running == MAX_RUNNING) {
             done.run();
             return;
         }

@@ -20,10 +20,10 @@ import org.jspecify.annotations.Nullable;
 record RecordKey(Task task, Key key) {
 
     /** An open try is waited for so long, and then aborted: its coordinator may be dead. */
-    private static final long PATIENCE_NANOS = 1_000_000_000L;
+    private static final long TIMEOUT_NANOS = 1_000_000_000L;
 
     /** Or so long for each of its keys if that is more, since it may take them one by one. */
-    private static final long PATIENCE_A_KEY_NANOS = 50_000_000;
+    private static final long TIMEOUT_PER_KEY_NANOS = 50_000_000;
 
     private static final Backoff POLLS = new Backoff(1_000_000, 8_000_000);
 
@@ -98,7 +98,7 @@ record RecordKey(Task task, Key key) {
                 listener.accept(stored);
             } else if (leftAtFirst - task.remainingNanos()
                     < Math.max(
-                            PATIENCE_NANOS, PATIENCE_A_KEY_NANOS * stored.record().keys().size())) {
+                            TIMEOUT_NANOS, TIMEOUT_PER_KEY_NANOS * stored.record().keys().size())) {
                 task.pause(POLLS, polls, again);
             } else {
                 abort(stored, aborted -> listener.accept(aborted), again);

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SnapshotRead {
 
-    private static final int MOST_ROUNDS = 3;
+    private static final int MAX_ROUNDS = 3;
 
     private final Task task;
     private final Transactions transactions;
@@ -34,7 +34,7 @@ final class SnapshotRead {
     private final SortedMap<Key, StrongOutcome.Found> values = new TreeMap<>();
     private final Map<Key, Revision> revisions = new HashMap<>();
     private long bytes;
-    private @Nullable SnapshotOutcome refusal;
+    private @Nullable SnapshotOutcome rejection;
 
     /** A marker that changes with every write to a key. */
     private sealed interface Revision {}
@@ -68,10 +68,10 @@ final class SnapshotRead {
         readAll(
                 task,
                 () -> {
-                    if (refusal != null || revisions.equals(before)) {
+                    if (rejection != null || revisions.equals(before)) {
                         task.end();
                         answer(outcome());
-                    } else if (number < MOST_ROUNDS) {
+                    } else if (number < MAX_ROUNDS) {
                         round(number + 1);
                     } else {
                         task.end();
@@ -94,7 +94,7 @@ final class SnapshotRead {
         Task.forEach(
                 keys,
                 (key, over) -> {
-                    if (refusal != null) {
+                    if (rejection != null) {
                         over.run();
                     } else {
                         new Intents(within).read(key, seen -> note(key, seen, over));
@@ -111,7 +111,7 @@ final class SnapshotRead {
                 version == null
                         ? new Blank(state.memory().forgotten(), seen.epoch())
                         : new Written(version));
-        if (StrongOutcome.of(state) instanceof StrongOutcome.Found found && refusal == null) {
+        if (StrongOutcome.of(state) instanceof StrongOutcome.Found found && rejection == null) {
             keep(key, found);
         }
         over.run();
@@ -122,7 +122,7 @@ final class SnapshotRead {
         bytes += found.content().sizeBytes();
         boolean hasRoom = transactions.countSnapshotBytes(found.content().sizeBytes());
         if (bytes > SnapshotOutcome.MAX_BYTES || !hasRoom) {
-            refusal =
+            rejection =
                     bytes > SnapshotOutcome.MAX_BYTES
                             ? SnapshotOutcome.TooLarge.TOO_LARGE
                             : Failure.Overloaded.OVERLOADED;
@@ -137,7 +137,7 @@ final class SnapshotRead {
     }
 
     private SnapshotOutcome outcome() {
-        return refusal != null ? refusal : new SnapshotOutcome.Taken(new TreeMap<>(values));
+        return rejection != null ? rejection : new SnapshotOutcome.Taken(new TreeMap<>(values));
     }
 
     private void answer(SnapshotOutcome outcome) {

@@ -21,14 +21,14 @@ import org.jspecify.annotations.Nullable;
 final class Task {
 
     /** So many keys are asked at once, since each may bring megabytes. */
-    private static final int MOST_AT_ONCE = 16;
+    private static final int MAX_AT_ONCE = 16;
 
     private static final long MILLI = 1_000_000;
 
     private static final Backoff RETRIES = new Backoff(20 * MILLI, 320 * MILLI);
 
     /** A step gives up earlier by this share of the time, so that its reason arrives. */
-    private static final int ANSWER_SHARE = 20;
+    private static final int RESPONSE_SHARE = 20;
 
     private final Site site;
     private final long timeoutNanos;
@@ -92,7 +92,7 @@ final class Task {
         if (hasEnded || left <= 0) {
             return;
         }
-        long nanos = Math.min(left - left / ANSWER_SHARE, request.timeoutNanos());
+        long nanos = Math.min(left - left / RESPONSE_SHARE, request.timeoutNanos());
         site.registers().accept(request.within(nanos), outcome -> heard(outcome, listener));
     }
 
@@ -173,7 +173,7 @@ final class Task {
                         }
                     }
                 };
-        for (int i = 0; i < MOST_AT_ONCE && waiting.hasNext(); i++) {
+        for (int i = 0; i < MAX_AT_ONCE && waiting.hasNext(); i++) {
             step.accept(waiting.next(), over);
         }
     }

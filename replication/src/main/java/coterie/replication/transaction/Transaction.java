@@ -47,7 +47,7 @@ final class Transaction {
     private final long digest;
     private final Set<Version> ownTries = new HashSet<>();
     private boolean hasOpened;
-    private boolean isPatient;
+    private boolean waitsInOrder;
     private boolean mayBeDecided;
 
     /**
@@ -69,7 +69,7 @@ final class Transaction {
         this.listener = listener;
         this.recordKey = new RecordKey(task, request.id());
         this.intents = new Intents(task);
-        this.isPatient = request.parts().size() == 1;
+        this.waitsInOrder = request.parts().size() == 1;
         this.digest = TransactionRecord.digestOf(request);
     }
 
@@ -101,7 +101,7 @@ final class Transaction {
             task.happened(Event.TRANSACTION_TRIED_AGAIN);
         }
         hasOpened = true;
-        if (isPatient) {
+        if (waitsInOrder) {
             holdInOrder(open, request.parts().iterator(), missed);
         } else {
             Task.forEach(
@@ -127,7 +127,7 @@ final class Transaction {
         Runnable again = () -> hold(open, part, missed, over);
         task.ask(
                 key,
-                new StrongRequest.Intend(intent, part.condition(), isPatient),
+                new StrongRequest.Intend(intent, part.condition(), waitsInOrder),
                 request.fence(),
                 outcome -> {
                     Runnable miss =
@@ -137,7 +137,7 @@ final class Transaction {
                             };
                     switch (outcome) {
                         case StrongOutcome.Changed _ -> over.run();
-                        case Seen seen when !isPatient ->
+                        case Seen seen when !waitsInOrder ->
                                 intents.removeIfEnded(key, seen.state(), again, miss);
                         case Seen seen -> intents.remove(key, seen.state(), again);
                         case StrongOutcome _ -> miss.run();
@@ -159,20 +159,21 @@ final class Transaction {
         } else if (missed.firstEntry().getValue() instanceof Failure failure) {
             task.retry(() -> lookAgain(failure));
         } else {
-            isPatient = true;
+            waitsInOrder = true;
             open(open);
         }
     }
 
     /**
-     * A refusal is recorded like a commit, since another try of the id may be under way elsewhere.
+     * A rejection is recorded like a commit, since another try of the id may be in progress
+     * elsewhere.
      */
     private void decide(Stored open, TransactionOutcome outcome) {
         mayBeDecided = true;
         recordKey.replace(
                 open,
                 open.record().with(new TransactionRecord.Decided(outcome)),
-                this::goOnFrom,
+                this::continueFrom,
                 this::lookAgain);
     }
 
@@ -180,11 +181,11 @@ final class Transaction {
         if (why instanceof Failure.StorageFull full && !mayBeDecided) {
             giveUp(full);
         } else {
-            recordKey.read(this::goOnFrom);
+            recordKey.read(this::continueFrom);
         }
     }
 
-    private void goOnFrom(@Nullable Stored stored) {
+    private void continueFrom(@Nullable Stored stored) {
         if (stored == null) {
             open(null);
             return;
@@ -200,7 +201,7 @@ final class Transaction {
         } else if (record.isOpen() && hasOpened && !ownTries.contains(record.attempt())) {
             // The client has tried again elsewhere, and two who displace each other never finish.
             task.waitsAt(request.parts().getFirst().key());
-            recordKey.awaitEnd(record.attempt(), this::goOnFrom);
+            recordKey.awaitEnd(record.attempt(), this::continueFrom);
         } else {
             open(stored);
         }

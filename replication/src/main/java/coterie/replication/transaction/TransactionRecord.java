@@ -96,10 +96,10 @@ record TransactionRecord(long digest, Version attempt, Status status, List<Key> 
         RegisterCodec.encode(out, attempt);
         switch (status) {
             case Undecided _ -> out.u8(isOpen() ? OPEN : ABORTED);
-            case Decided(TransactionOutcome.Refused refused) -> {
+            case Decided(TransactionOutcome.Refused rejected) -> {
                 out.u8(REFUSED);
-                encode(out, refused.key());
-                StrongCodec.encode(out, refused.why());
+                encode(out, rejected.key());
+                StrongCodec.encode(out, rejected.why());
             }
             case Decided _ -> out.u8(COMMITTED);
         }

@@ -27,7 +27,7 @@ public final class Transactions {
     /**
      * What all snapshots of a shard may hold together, since a short request can ask for megabytes.
      */
-    private static final long MOST_SNAPSHOT_BYTES = 2L * SnapshotOutcome.MAX_BYTES;
+    private static final long MAX_SNAPSHOT_BYTES = 2L * SnapshotOutcome.MAX_BYTES;
 
     private final Site site;
     private final Supplier<Version> versions;
@@ -84,7 +84,7 @@ public final class Transactions {
     /** Counts more or fewer bytes as held by snapshots; false where they are too many then. */
     boolean countSnapshotBytes(long more) {
         snapshotBytes += more;
-        return snapshotBytes <= MOST_SNAPSHOT_BYTES;
+        return snapshotBytes <= MAX_SNAPSHOT_BYTES;
     }
 
     /** Holds the keys for a moment, under an id that no client can name. */
@@ -118,16 +118,16 @@ public final class Transactions {
                             seen,
                             now -> answer.accept(StrongOutcome.of(now.state())));
         } else {
-            goOn(task, request, seen, answer);
+            proceed(task, request, seen, answer);
         }
     }
 
-    private static void goOn(
+    private static void proceed(
             Task task,
             StrongRequest request,
             RegisterOutcome outcome,
             Consumer<StrongOutcome> answer) {
-        Runnable again = () -> task.ask(request, next -> goOn(task, request, next, answer));
+        Runnable again = () -> task.ask(request, next -> proceed(task, request, next, answer));
         switch (outcome) {
             case Seen seen -> new Intents(task).remove(request.key(), seen.state(), again);
             // An earlier sending may be with another proposer, so "nothing was done" could be

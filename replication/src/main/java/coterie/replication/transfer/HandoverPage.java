@@ -98,7 +98,7 @@ final class HandoverPage extends Delivery<HandoverPage.Outcome> {
                         asking--;
                         missing.which().stream()
                                 .forEach(place -> waiting.add(new Lacking(holder, lot.get(place))));
-                        goOn();
+                        proceed();
                     } else {
                         finish(Outcome.FAILED);
                     }
@@ -111,7 +111,7 @@ final class HandoverPage extends Delivery<HandoverPage.Outcome> {
     }
 
     @Override
-    protected void goOn() {
+    protected void proceed() {
         while (hasRoom() && !waiting.isEmpty()) {
             Lacking next = waiting.remove();
             bring(next.holder(), next.one().key(), next.one().record().shared(), this::brought);

@@ -56,7 +56,7 @@ final class Handovers {
         lookAgain();
     }
 
-    /** The shard goes by another epoch: all begins anew. */
+    /** The shard goes by another epoch: all begins again. */
     void ringChanged() {
         jobs.clear();
         left.clear();

@@ -31,8 +31,9 @@ record FoundersMarks(List<Integer> marks) {
         marks = List.copyOf(marks);
     }
 
-    static FoundersMarks of(SortedMap<NodeId, HostPort> founders) {
-        return new FoundersMarks(founders.values().stream().map(FoundersMarks::mark).toList());
+    static FoundersMarks of(SortedMap<NodeId, HostPort> initialMembers) {
+        return new FoundersMarks(
+                initialMembers.values().stream().map(FoundersMarks::mark).toList());
     }
 
     private static int mark(HostPort address) {
@@ -59,14 +60,15 @@ record FoundersMarks(List<Integer> marks) {
     }
 
     /** The first founder that these find elsewhere than the list says, or null if there is none. */
-    Map.@Nullable Entry<NodeId, HostPort> firstDifference(SortedMap<NodeId, HostPort> founders) {
-        if (marks.size() != founders.size()) {
+    Map.@Nullable Entry<NodeId, HostPort> firstDifference(
+            SortedMap<NodeId, HostPort> initialMembers) {
+        if (marks.size() != initialMembers.size()) {
             return null;
         }
         int place = 0;
-        for (Map.Entry<NodeId, HostPort> founder : founders.entrySet()) {
-            if (marks.get(place++) != mark(founder.getValue())) {
-                return founder;
+        for (Map.Entry<NodeId, HostPort> initialMember : initialMembers.entrySet()) {
+            if (marks.get(place++) != mark(initialMember.getValue())) {
+                return initialMember;
             }
         }
         return null;

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param httpAddress its address for clients
  * @param frameBytes the longest frame that it accepts
  * @param features a bit for each optional feature; unknown bits are ignored
- * @param founders the fingerprint of its list of initial members
+ * @param initialMembers the fingerprint of its list of initial members
  * @param life the random id of this run of its process, or 0 if omitted
  * @param clusterId the cluster's unique id from the metadata, or null if unknown
  */
@@ -35,7 +35,7 @@ record Greeting(
         HostPort httpAddress,
         int frameBytes,
         long features,
-        FoundersMarks founders,
+        FoundersMarks initialMembers,
         long life,
         @Nullable ClusterId clusterId) {
 

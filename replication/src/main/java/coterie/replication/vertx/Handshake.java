@@ -55,7 +55,7 @@ final class Handshake {
     /**
      * The other side is not a peer, and has sent a single request. The response uses this version.
      */
-    record Asked(Buffer question, ProtocolVersion version) implements Verdict {}
+    record Asked(Buffer request, ProtocolVersion version) implements Verdict {}
 
     /** This node rejects the peer. */
     record Refused(RefusalReason reason, String detail) implements Verdict {}
@@ -87,14 +87,14 @@ final class Handshake {
         out.text(settings.httpAdvertised().toString());
         out.u32(settings.limits().frameBytes());
         out.u64(Greeting.FEATURES | (settings.holdsUpgrade() ? Greeting.HOLDS_UPGRADE : 0));
-        FoundersMarks.of(settings.founders()).put(out);
+        FoundersMarks.of(settings.initialMembers()).put(out);
         out.u64(settings.life());
         ClusterId own = peers.cluster();
         out.text(own == null ? "" : own.value());
         return HandshakeFrame.framed(out);
     }
 
-    /** Reads a hello and judges who says it, or reads a question. */
+    /** Reads a hello and judges who says it, or reads a request. */
     Verdict judge(byte[] bytes, int from, int length) throws MalformedException {
         return read(HandshakeFrame.HELLO, bytes, from, length);
     }
@@ -119,8 +119,8 @@ final class Handshake {
         HandshakeFrame frame = HandshakeFrame.read(in);
         int kind = frame.kind();
         ProtocolVersion version = frame.version();
-        if (kind == HandshakeFrame.REFUSAL) {
-            return HandshakeFrame.readRefusal(in);
+        if (kind == HandshakeFrame.REJECTION) {
+            return HandshakeFrame.readRejection(in);
         }
         boolean asks = kind == HandshakeFrame.ASK && wanted == HandshakeFrame.HELLO;
         if (kind != wanted && !asks) {
@@ -188,8 +188,8 @@ final class Handshake {
                     "node %1$s is already running, and another process at %2$s also claims to be %1$s"
                             .formatted(node, greeting.peerAddress()));
         }
-        Refused refused = theirs == null ? otherFounders(greeting, ours != null) : null;
-        return refused != null ? refused : new Accepted(greeting, spoken(version));
+        Refused rejected = theirs == null ? otherInitialMembers(greeting, ours != null) : null;
+        return rejected != null ? rejected : new Accepted(greeting, spoken(version));
     }
 
     private Refused otherCluster(NodeId node, ClusterId theirs, ClusterId ours) {
@@ -207,14 +207,16 @@ final class Handshake {
 
     /**
      * Founders that were given different lists would begin with different states, or one of them
-     * belongs elsewhere. Once the cluster has formed, whoever begins anew may have been told where
+     * belongs elsewhere. Once the cluster has formed, whoever begins again may have been told where
      * its members are found by now.
      */
-    private @Nullable Refused otherFounders(Greeting greeting, boolean hasFormed) {
+    private @Nullable Refused otherInitialMembers(Greeting greeting, boolean hasFormed) {
         Map.Entry<NodeId, HostPort> elsewhere =
-                greeting.founders().firstDifference(settings.founders());
+                greeting.initialMembers().firstDifference(settings.initialMembers());
         if (elsewhere == null
-                || (hasFormed && greeting.founders().firstDifference(foundersNow()) == null)) {
+                || (hasFormed
+                        && greeting.initialMembers().firstDifference(initialMembersNow())
+                                == null)) {
             return null;
         }
         return new Refused(
@@ -229,10 +231,10 @@ final class Handshake {
                         + elsewhere.getValue());
     }
 
-    private SortedMap<NodeId, HostPort> foundersNow() {
-        SortedMap<NodeId, HostPort> now = new TreeMap<>(settings.founders());
-        now.replaceAll((founder, then) -> {
-            Peer peer = peers.get(founder);
+    private SortedMap<NodeId, HostPort> initialMembersNow() {
+        SortedMap<NodeId, HostPort> now = new TreeMap<>(settings.initialMembers());
+        now.replaceAll((initialMember, then) -> {
+            Peer peer = peers.get(initialMember);
             return peer == null ? settings.advertised() : peer.address();
         });
         return now;

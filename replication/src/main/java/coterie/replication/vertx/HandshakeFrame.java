@@ -17,7 +17,7 @@ record HandshakeFrame(int kind, ProtocolVersion version) {
 
     static final int HELLO = 1;
     static final int WELCOME = 2;
-    static final int REFUSAL = 3;
+    static final int REJECTION = 3;
     static final int ASK = 4;
     static final int ANSWER = 5;
 
@@ -26,7 +26,7 @@ record HandshakeFrame(int kind, ProtocolVersion version) {
 
     private static final int MAGIC = 0x436F7465; // "Cote"
 
-    /** The longest detail of a refusal. */
+    /** The longest detail of a rejection. */
     private static final int MAX_DETAIL_LENGTH = 500;
 
     /** Writes the beginning of a frame. */
@@ -57,15 +57,15 @@ record HandshakeFrame(int kind, ProtocolVersion version) {
     }
 
     /** What either side says when it will not talk to the other. */
-    static Buffer refusal(RefusalReason reason, String detail) {
-        Output out = begin(REFUSAL, ProtocolVersion.CURRENT);
+    static Buffer rejection(RefusalReason reason, String detail) {
+        Output out = begin(REJECTION, ProtocolVersion.CURRENT);
         out.u8(reason.code());
         out.text(detail.substring(0, Math.min(detail.length(), MAX_DETAIL_LENGTH)));
         return framed(out);
     }
 
-    /** Reads why the other side will not talk, after the beginning of its refusal. */
-    static Handshake.RefusedByPeer readRefusal(Input in) throws MalformedException {
+    /** Reads why the other side will not talk, after the beginning of its rejection. */
+    static Handshake.RefusedByPeer readRejection(Input in) throws MalformedException {
         return new Handshake.RefusedByPeer(RefusalReason.of(in.u8()), in.text());
     }
 

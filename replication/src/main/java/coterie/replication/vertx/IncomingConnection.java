@@ -27,7 +27,7 @@ final class IncomingConnection {
     private static final byte[] HEARTBEAT = {Heartbeat.KIND};
 
     /** How much of an answer is with the socket at a time. */
-    private static final int ANSWER_CHUNK_BYTES = 256 << 10;
+    private static final int RESPONSE_CHUNK_BYTES = 256 << 10;
 
     private enum State {
         SILENT,
@@ -40,7 +40,7 @@ final class IncomingConnection {
     private final ShardLoop loop;
     private final NetSocketInternal socket;
     private final TransportParts parts;
-    private final OpenQuestions questions;
+    private final OpenQuestions requests;
     private final FrameReader reader = new FrameReader();
     private final Heartbeat heartbeat;
     private State state = State.SILENT;
@@ -52,11 +52,11 @@ final class IncomingConnection {
             ShardLoop loop,
             NetSocketInternal socket,
             TransportParts parts,
-            OpenQuestions questions) {
+            OpenQuestions requests) {
         this.loop = loop;
         this.socket = socket;
         this.parts = parts;
-        this.questions = questions;
+        this.requests = requests;
         this.heartbeat =
                 new Heartbeat(
                         loop,
@@ -67,11 +67,11 @@ final class IncomingConnection {
 
     /** Begins to listen; the task is run once the connection is gone. */
     void open(Consumer<IncomingConnection> whenClosed) {
-        Duration patience = parts.limits().handshake();
-        refuseAfter(
-                patience,
+        Duration timeout = parts.limits().handshake();
+        rejectAfter(
+                timeout,
                 RefusalReason.TIMEOUT,
-                "no handshake within " + patience.toMillis() + " ms");
+                "no handshake within " + timeout.toMillis() + " ms");
         parts.guard().listening(socket);
         socket.exceptionHandler(this::failed);
         socket.closeHandler(_ -> {
@@ -84,7 +84,7 @@ final class IncomingConnection {
     private void failed(Throwable failure) {
         String distrust = PeerGuard.distrust(failure);
         if (distrust != null && state == State.SILENT) {
-            refuse(RefusalReason.UNTRUSTED, distrust);
+            reject(RefusalReason.UNTRUSTED, distrust);
         } else {
             LOG.debug("connection from {}", socket.remoteAddress(), failure);
         }
@@ -102,7 +102,7 @@ final class IncomingConnection {
 
     /** Turns the peer away before it says anything. */
     void turnAway(String detail) {
-        refuse(RefusalReason.OVERLOADED, detail);
+        reject(RefusalReason.OVERLOADED, detail);
     }
 
     /** Closes, from this side. */
@@ -121,7 +121,7 @@ final class IncomingConnection {
         cancelTimer();
         heartbeat.stop();
         switch (state) {
-            case ASKING, ANSWERING -> questions.end();
+            case ASKING, ANSWERING -> requests.end();
             case GREETED -> {
                 parts.counters().incoming.decrementAndGet();
                 Peer peer = from;
@@ -152,8 +152,8 @@ final class IncomingConnection {
         parts.counters().malformedFrames.increment();
         switch (state) {
             case SILENT ->
-                    refuse(RefusalReason.MALFORMED, "invalid handshake: " + malformed.getMessage());
-            case ASKING -> refuse(RefusalReason.MALFORMED, "unexpected data after a join request");
+                    reject(RefusalReason.MALFORMED, "invalid handshake: " + malformed.getMessage());
+            case ASKING -> reject(RefusalReason.MALFORMED, "unexpected data after a join request");
             case ANSWERING, GREETED, CLOSED -> {
                 LOG.warn(
                         "{} sent a malformed frame; closing its connection: {}",
@@ -182,16 +182,16 @@ final class IncomingConnection {
     private void begin(byte[] bytes, int at, int length) throws MalformedException {
         String objection = parts.guard().objection(socket);
         if (objection != null) {
-            refuse(RefusalReason.UNTRUSTED, objection);
+            reject(RefusalReason.UNTRUSTED, objection);
             return;
         }
         switch (parts.handshake().judge(bytes, at, length)) {
             case Handshake.Accepted(Greeting said, var _)
                     when !PeerGuard.vouchesFor(socket, said.node()) ->
-                    refuse(
+                    reject(
                             RefusalReason.UNTRUSTED,
                             "the peer's certificate does not name " + said.node());
-            case Handshake.Refused refused -> refuse(refused.reason(), refused.detail());
+            case Handshake.Refused rejected -> reject(rejected.reason(), rejected.detail());
             case Handshake.Accepted accepted -> {
                 Peer peer = parts.peers().get(accepted.greeting().node());
                 if (peer == null) {
@@ -230,23 +230,23 @@ final class IncomingConnection {
     private void ask(Handshake.Asked asked) {
         StrangerListener answers = parts.peers().strangers();
         if (answers == null) {
-            refuse(RefusalReason.NO_ANSWER, "this node does not accept join requests now");
-        } else if (!questions.begin()) {
-            refuse(
+            reject(RefusalReason.NO_ANSWER, "this node does not accept join requests now");
+        } else if (!requests.begin()) {
+            reject(
                     RefusalReason.OVERLOADED,
                     OpenQuestions.MOST + " join requests are already pending");
         } else {
             cancelTimer();
             state = State.ASKING;
-            Duration patience = parts.limits().answer();
-            refuseAfter(
-                    patience,
+            Duration timeout = parts.limits().answer();
+            rejectAfter(
+                    timeout,
                     RefusalReason.NO_ANSWER,
-                    "no response within " + patience.toMillis() + " ms");
+                    "no response within " + timeout.toMillis() + " ms");
             Consumer<byte[]> answer = said -> loop.execute(() -> answer(asked.version(), said));
             String remote = String.valueOf(socket.remoteAddress());
             // As a task of the loop's, so that what the listener throws stops the node.
-            loop.execute(() -> answers.asked(asked.question().getBytes(), remote, answer));
+            loop.execute(() -> answers.asked(asked.request().getBytes(), remote, answer));
         }
     }
 
@@ -254,13 +254,13 @@ final class IncomingConnection {
         if (state != State.ASKING) {
             return;
         }
-        if (answer.length > StrangerFrame.MAX_ANSWER_BYTES) {
-            refuse(
+        if (answer.length > StrangerFrame.MAX_RESPONSE_BYTES) {
+            reject(
                     RefusalReason.NO_ANSWER,
                     "the response would have "
                             + answer.length
                             + " bytes, but at most "
-                            + StrangerFrame.MAX_ANSWER_BYTES
+                            + StrangerFrame.MAX_RESPONSE_BYTES
                             + " are allowed");
         } else {
             state = State.ANSWERING;
@@ -277,22 +277,22 @@ final class IncomingConnection {
             close();
             return;
         }
-        int next = Math.min(frame.length(), at + ANSWER_CHUNK_BYTES);
+        int next = Math.min(frame.length(), at + RESPONSE_CHUNK_BYTES);
         socket.write(frame.slice(at, next)).onComplete(_ -> writeOn(frame, next), _ -> close());
     }
 
-    private void refuseAfter(Duration patience, RefusalReason reason, String detail) {
-        timer = loop.schedule(patience.toNanos(), () -> refuse(reason, detail));
+    private void rejectAfter(Duration timeout, RefusalReason reason, String detail) {
+        timer = loop.schedule(timeout.toNanos(), () -> reject(reason, detail));
     }
 
-    private void refuse(RefusalReason reason, String detail) {
-        parts.counters().refused(reason);
+    private void reject(RefusalReason reason, String detail) {
+        parts.counters().rejected(reason);
         parts.refusals().log(String.valueOf(socket.remoteAddress().hostAddress()), reason, detail);
         if (state == State.ANSWERING) {
             // Half of the answer is out, and the rest would wait for ever.
             abort();
         } else {
-            write(HandshakeFrame.refusal(reason, detail));
+            write(HandshakeFrame.rejection(reason, detail));
             close();
         }
     }

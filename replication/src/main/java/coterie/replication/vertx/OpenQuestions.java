@@ -7,7 +7,7 @@ package coterie.replication.vertx;
 final class OpenQuestions {
 
     /**
-     * The most at once; whoever comes beyond them is refused as {@link RefusalReason#OVERLOADED}.
+     * The most at once; whoever comes beyond them is rejected as {@link RefusalReason#OVERLOADED}.
      */
     static final int MOST = 16;
 

@@ -31,10 +31,10 @@ final class OutgoingConnection {
     private static final Logger LOG = LoggerFactory.getLogger(OutgoingConnection.class);
 
     /**
-     * How often it may be opened anew, to come to the loop of the peer's that has the same
+     * How often it may be opened again, to come to the loop of the peer's that has the same
      * partitions.
      */
-    static final int MOST_DRAWS = 16;
+    static final int MAX_DRAWS = 16;
 
     /**
      * The longest pause before another draw. The peer deals connections to its loops in turn, so
@@ -65,7 +65,7 @@ final class OutgoingConnection {
     private @Nullable Timer timer;
     private HostPort tried;
     private Future<HostPort> resolved = Future.failedFuture("no attempt has begun");
-    private int drawsLeft = MOST_DRAWS;
+    private int drawsLeft = MAX_DRAWS;
     private String lastTrouble = "";
 
     OutgoingConnection(ShardLoop loop, Peer peer, TransportParts parts, NetClient client) {
@@ -101,7 +101,7 @@ final class OutgoingConnection {
         return outbox.isCongested();
     }
 
-    /** Makes sure that the connection stands, or that an attempt is under way. */
+    /** Makes sure that the connection stands, or that an attempt is in progress. */
     void open() {
         if (state == State.IDLE || state == State.WAITING) {
             cancelTimer();
@@ -135,7 +135,7 @@ final class OutgoingConnection {
         }
     }
 
-    /** Writes what waits, then closes for good. */
+    /** Writes what waits, then closes permanently. */
     Future<Void> close() {
         NetSocketInternal open = socket;
         outbox.writeAll();
@@ -143,7 +143,7 @@ final class OutgoingConnection {
         return open == null ? Future.succeededFuture() : open.close();
     }
 
-    /** Closes for good, and loses whatever has not arrived. */
+    /** Closes permanently, and loses whatever has not arrived. */
     Future<Void> abort() {
         NetSocketInternal open = socket;
         end();
@@ -175,11 +175,10 @@ final class OutgoingConnection {
         opened.exceptionHandler(failure -> failed(opened, failure));
         opened.closeHandler(_ -> closed(opened));
         opened.handler(chunk -> received(opened, chunk));
-        Duration patience = parts.limits().handshake();
+        Duration timeout = parts.limits().handshake();
         timer =
                 loop.schedule(
-                        patience.toNanos(),
-                        () -> lost("the handshake took longer than " + patience));
+                        timeout.toNanos(), () -> lost("the handshake took longer than " + timeout));
         parts.guard().calling(opened);
         var _ = opened.write(parts.handshake().hello(loop.index()));
     }
@@ -229,13 +228,13 @@ final class OutgoingConnection {
                     }
                 }
                 case Handshake.Asked _ -> throw new MalformedException("a question");
-                case Handshake.Refused refused -> {
-                    parts.counters().refused(refused.reason());
-                    lost("refused: " + refused.detail());
+                case Handshake.Refused rejected -> {
+                    parts.counters().rejected(rejected.reason());
+                    lost("refused: " + rejected.detail());
                 }
-                case Handshake.RefusedByPeer refused -> {
-                    parts.counters().refusedByPeer(refused.reason());
-                    refusedByPeer(refused);
+                case Handshake.RefusedByPeer rejected -> {
+                    parts.counters().rejectedByPeer(rejected.reason());
+                    rejectedByPeer(rejected);
                 }
             }
         }
@@ -246,9 +245,9 @@ final class OutgoingConnection {
      * A former member stays one, so to knock again by itself would only make noise. Should the peer
      * have been wrong, it will connect to this node, and that sign of life makes it try again.
      */
-    private void refusedByPeer(Handshake.RefusedByPeer refused) {
-        lost("it rejects this node: " + refused.detail(), refused);
-        if (refused.reason() == RefusalReason.FORMER_MEMBER) {
+    private void rejectedByPeer(Handshake.RefusedByPeer rejected) {
+        lost("it rejects this node: " + rejected.detail(), rejected);
+        if (rejected.reason() == RefusalReason.FORMER_MEMBER) {
             cancelTimer();
         }
     }
@@ -274,7 +273,7 @@ final class OutgoingConnection {
     private void ready(NetSocketInternal opened, Greeting greeting) {
         cancelTimer();
         state = State.READY;
-        drawsLeft = MOST_DRAWS;
+        drawsLeft = MAX_DRAWS;
         failures = 0;
         lastTrouble = "";
         parts.counters().outgoing.incrementAndGet();
@@ -293,11 +292,11 @@ final class OutgoingConnection {
         lost(trouble, null);
     }
 
-    private void lost(String trouble, Handshake.@Nullable RefusedByPeer refusal) {
+    private void lost(String trouble, Handshake.@Nullable RefusedByPeer rejection) {
         if (state == State.CLOSED) {
             return;
         }
-        drawsLeft = MOST_DRAWS;
+        drawsLeft = MAX_DRAWS;
         NetSocketInternal broken = socket;
         boolean wasReady = state == State.READY;
         cancelTimer();
@@ -311,7 +310,7 @@ final class OutgoingConnection {
             parts.counters().outgoing.decrementAndGet();
             peer.lost();
         } else {
-            peer.failed(tried, refusal);
+            peer.failed(tried, rejection);
         }
         // The same trouble at each retry is worth one line, not one a second.
         if (!trouble.equals(lastTrouble)) {

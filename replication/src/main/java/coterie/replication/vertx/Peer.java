@@ -39,7 +39,7 @@ final class Peer {
     private int connections;
     private @Nullable Greeting greeting;
     private final SortedMap<Long, Integer> guests = new TreeMap<>();
-    private Handshake.@Nullable RefusedByPeer refusal;
+    private Handshake.@Nullable RefusedByPeer rejection;
 
     Peer(NodeId id, HostPort address, Peers peers) {
         this.id = id;
@@ -133,7 +133,7 @@ final class Peer {
             return;
         }
         greeting = said;
-        refusal = null;
+        rejection = null;
         connections++;
         if (contact != Contact.CONNECTED) {
             contact = Contact.CONNECTED;
@@ -154,7 +154,7 @@ final class Peer {
      * @param by what the peer said, if it will not talk to this node
      */
     synchronized void failed(HostPort tried, Handshake.@Nullable RefusedByPeer by) {
-        refusal = by;
+        rejection = by;
         if (connections == 0 && tried.equals(address())) {
             triesElsewhere = !triesElsewhere;
         }
@@ -196,8 +196,8 @@ final class Peer {
                 isAbleTo(Greeting.OWN_IDS),
                 isAbleTo(Greeting.DISKS),
                 isAbleTo(Greeting.METADATA_5),
-                refusal == null ? null : refusal.reason(),
-                refusal == null ? "" : refusal.detail());
+                rejection == null ? null : rejection.reason(),
+                rejection == null ? "" : rejection.detail());
     }
 
     private boolean isAbleTo(long feature) {

@@ -187,8 +187,8 @@ public final class PeerGuard {
     static @Nullable String distrust(Throwable failure) {
         return switch (failure instanceof DecoderException ? failure.getCause() : failure) {
             case NotSslRecordException _ -> "the other side does not use TLS";
-            case SSLHandshakeException refused -> "TLS failed: " + refused.getMessage();
-            case GeneralSecurityException refused -> refused.getMessage();
+            case SSLHandshakeException rejected -> "TLS failed: " + rejected.getMessage();
+            case GeneralSecurityException rejected -> rejected.getMessage();
             case null, default -> null;
         };
     }

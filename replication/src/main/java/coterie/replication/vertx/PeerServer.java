@@ -20,12 +20,12 @@ import java.util.function.Consumer;
 final class PeerServer {
 
     /** The most connections of one loop that have not passed the handshake. */
-    static final int MOST_UNGREETED = 128;
+    static final int MAX_UNGREETED = 128;
 
     private final ShardLoop loop;
     private final TransportParts parts;
     private final NetServer server;
-    private final OpenQuestions questions = new OpenQuestions();
+    private final OpenQuestions requests = new OpenQuestions();
     private final Set<IncomingConnection> connections = new HashSet<>();
     private boolean closed;
 
@@ -49,14 +49,14 @@ final class PeerServer {
 
     private void accept(NetSocket socket) {
         IncomingConnection connection =
-                new IncomingConnection(loop, (NetSocketInternal) socket, parts, questions);
+                new IncomingConnection(loop, (NetSocketInternal) socket, parts, requests);
         if (closed) {
             connection.close();
             return;
         }
-        if (connections.stream().filter(IncomingConnection::isSilent).count() == MOST_UNGREETED) {
+        if (connections.stream().filter(IncomingConnection::isSilent).count() == MAX_UNGREETED) {
             connection.turnAway(
-                    MOST_UNGREETED + " connections are already waiting for their handshake");
+                    MAX_UNGREETED + " connections are already waiting for their handshake");
             return;
         }
         connections.add(connection);

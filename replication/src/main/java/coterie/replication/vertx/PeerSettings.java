@@ -19,8 +19,8 @@ import java.util.TreeMap;
  * @param httpAdvertised the address for clients, announced in the handshake
  * @param peers the peer addresses of the members at start-up, optionally including this node; all
  *     other nodes are rejected
- * @param founders the addresses of the initial members at bootstrap, identical on each of them;
- *     empty if unknown
+ * @param initialMembers the addresses of the initial members at bootstrap, identical on each of
+ *     them; empty if unknown
  * @param life the random id of this run of the process, announced in the handshake to distinguish
  *     two processes with one name; 0 if not needed
  * @param limits size limits and timeouts
@@ -34,7 +34,7 @@ public record PeerSettings(
         HostPort advertised,
         HostPort httpAdvertised,
         Map<NodeId, HostPort> peers,
-        SortedMap<NodeId, HostPort> founders,
+        SortedMap<NodeId, HostPort> initialMembers,
         long life,
         Limits limits,
         PeerGuard guard,
@@ -42,7 +42,7 @@ public record PeerSettings(
 
     public PeerSettings {
         peers = Map.copyOf(peers);
-        founders = Collections.unmodifiableSortedMap(new TreeMap<>(founders));
+        initialMembers = Collections.unmodifiableSortedMap(new TreeMap<>(initialMembers));
     }
 
     /** The same with another guard. */
@@ -54,7 +54,7 @@ public record PeerSettings(
                 advertised,
                 httpAdvertised,
                 peers,
-                founders,
+                initialMembers,
                 life,
                 limits,
                 other,
@@ -110,12 +110,12 @@ public record PeerSettings(
         static final int FRAME_MARGIN_BYTES = 1 << 20;
 
         /**
-         * An object may grow to this many times the limit of a value, before a write is refused.
+         * An object may grow to this many times the limit of a value, before a write is rejected.
          */
         private static final int OBJECT_FACTOR = 10;
 
         /** Below this a burst of small messages would be dropped. */
-        private static final int LEAST_BACKLOG_BYTES = 32 << 20;
+        private static final int MIN_BACKLOG_BYTES = 32 << 20;
 
         public Limits {
             if (frameBytes < FrameReader.HANDSHAKE_LIMIT_BYTES
@@ -140,7 +140,7 @@ public record PeerSettings(
                             Math.multiplyExact(OBJECT_FACTOR, valueBytes), FRAME_MARGIN_BYTES);
             return new Limits(
                     frame,
-                    Math.max(LEAST_BACKLOG_BYTES, Math.addExact(frame, frame)),
+                    Math.max(MIN_BACKLOG_BYTES, Math.addExact(frame, frame)),
                     Duration.ofSeconds(5),
                     Duration.ofSeconds(1),
                     Duration.ofMillis(50),

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * @param knowsOwnIds whether it supports a unique cluster id in the metadata
  * @param knowsDisks whether it supports registered disks in the metadata
  * @param knowsNewestFormat whether it understands the newest format of the cluster metadata
- * @param refusal why it rejected this node's last attempt, or null if it accepted or did not
+ * @param rejection why it rejected this node's last attempt, or null if it accepted or did not
  *     respond
- * @param refusalDetail its explanation, for an operator
+ * @param rejectionDetail its explanation, for an operator
  */
 public record PeerStatus(
         NodeId id,
@@ -32,5 +32,5 @@ public record PeerStatus(
         boolean knowsOwnIds,
         boolean knowsDisks,
         boolean knowsNewestFormat,
-        @Nullable RefusalReason refusal,
-        String refusalDetail) {}
+        @Nullable RefusalReason rejection,
+        String rejectionDetail) {}

@@ -138,8 +138,8 @@ public final class PeerTransport {
 
     /**
      * From now on these are the members: connections to new ones are opened, and all those to and
-     * from others, or to another address than the present one, are closed for good. What is then
-     * sent to others is dropped and counted, and their handshakes are refused. The listener has
+     * from others, or to another address than the present one, are closed permanently. What is then
+     * sent to others is dropped and counted, and their handshakes are rejected. The listener has
      * heard {@link PeerListener#disconnected} of all who are gone when this returns, and hears
      * nothing more of them.
      *
@@ -167,7 +167,7 @@ public final class PeerTransport {
 
     /**
      * From now on this is the cluster's own id, told in each handshake: whoever knows of another
-     * one is refused. From any thread.
+     * one is rejected. From any thread.
      */
     public void clusterIs(@Nullable ClusterId agreed) {
         peers.clusterIs(agreed);
@@ -187,7 +187,7 @@ public final class PeerTransport {
     }
 
     /**
-     * Has the listener answer the questions of strangers, from any thread; until then nobody does.
+     * Has the listener answer the requests of strangers, from any thread; until then nobody does.
      */
     public void answerStrangersBy(StrangerListener listener) {
         if (!closed) {

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
  */
 final class RefusalLog {
 
-    /** How many refusals are remembered. */
+    /** How many rejections are remembered. */
     static final int REMEMBERED = 256;
 
     private static final Logger LOG = LoggerFactory.getLogger(RefusalLog.class);
@@ -22,7 +22,7 @@ final class RefusalLog {
 
     private record Said(String remoteHost, RefusalReason reason, String detail) {}
 
-    /** Logs the refusal, unless it was logged lately. */
+    /** Logs the rejection, unless it was logged lately. */
     synchronized boolean log(String remoteHost, RefusalReason reason, String detail) {
         if (said.put(new Said(remoteHost, reason, detail), true) != null) {
             return false;

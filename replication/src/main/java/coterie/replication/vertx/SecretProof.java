@@ -40,7 +40,7 @@ final class SecretProof extends ChannelDuplexHandler {
     private final List<Runnable> heldWrites = new ArrayList<>(1);
     private byte @Nullable [] otherNonce;
     private boolean isProven;
-    private boolean isRefused;
+    private boolean isRejected;
 
     private SecretProof(List<String> secrets, boolean calls) {
         this.secrets = secrets;
@@ -66,7 +66,7 @@ final class SecretProof extends ChannelDuplexHandler {
             throws GeneralSecurityException {
         ByteBuf in = (ByteBuf) message;
         try {
-            while (!isProven && !isRefused && in.isReadable()) {
+            while (!isProven && !isRejected && in.isReadable()) {
                 if (!step.put(in.readByte()).hasRemaining()) {
                     take(context, Arrays.copyOfRange(step.clear().array(), 1, 1 + BYTES));
                 }
@@ -97,7 +97,7 @@ final class SecretProof extends ChannelDuplexHandler {
                 return;
             }
         }
-        isRefused = true;
+        isRejected = true;
         throw new GeneralSecurityException("the two sides do not have the same cluster secret");
     }
 
@@ -115,8 +115,8 @@ final class SecretProof extends ChannelDuplexHandler {
     }
 
     /**
-     * A listener writes nothing unproven but a refusal, and Vert.x writes an empty buffer before it
-     * closes.
+     * A listener writes nothing unproven but a rejection, and Vert.x writes an empty buffer before
+     * it closes.
      */
     @Override
     public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {

@@ -79,9 +79,9 @@ public final class ShardLoop {
     }
 
     /**
-     * Closes the connections to those that are no peers any more, for good, and makes one to each
-     * peer that has none; on this loop only. The first loop opens its own at once, to know who is
-     * there, the others when they have something to say.
+     * Closes the connections to those that are no peers any more, permanently, and makes one to
+     * each peer that has none; on this loop only. The first loop opens its own at once, to know who
+     * is there, the others when they have something to say.
      */
     void follow(List<Peer> peers, Function<Peer, OutgoingConnection> connect) {
         connections

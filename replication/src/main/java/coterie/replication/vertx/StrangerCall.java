@@ -38,7 +38,7 @@ public final class StrangerCall {
                         new NetClientOptions()
                                 .setTcpNoDelay(true)
                                 .setConnectTimeout(Math.toIntExact(timeout.toMillis())));
-        reader.limit(StrangerFrame.ANSWER_LIMIT_BYTES);
+        reader.limit(StrangerFrame.RESPONSE_LIMIT_BYTES);
     }
 
     /**
@@ -48,20 +48,20 @@ public final class StrangerCall {
 
         private static final long serialVersionUID = 1L;
 
-        private final @Nullable RefusalReason refusal;
+        private final @Nullable RefusalReason rejection;
 
-        private Failure(String message, @Nullable RefusalReason refusal) {
+        private Failure(String message, @Nullable RefusalReason rejection) {
             super(message);
-            this.refusal = refusal;
+            this.rejection = rejection;
         }
 
         /**
-         * Why the other side refused to answer; null where it did not say so, but could not be
+         * Why the other side rejected to answer; null where it did not say so, but could not be
          * reached, was silent, or answered nonsense. Of {@link RefusalReason#OVERLOADED} it is sure
-         * that nobody heard the question.
+         * that nobody heard the request.
          */
-        public @Nullable RefusalReason refusal() {
-            return refusal;
+        public @Nullable RefusalReason rejection() {
+            return rejection;
         }
     }
 
@@ -69,17 +69,17 @@ public final class StrangerCall {
      * Asks. From any thread; the future ends on an event loop.
      *
      * @param address the peer address of a member
-     * @param question at most {@link StrangerListener#MAX_QUESTION_BYTES}
+     * @param request at most {@link StrangerListener#MAX_REQUEST_BYTES}
      * @param timeout how long all of it may take, from 1 ms on
      * @return the answer; fails with a {@link Failure}
-     * @throws IllegalArgumentException where the question is too long, or the time too short
+     * @throws IllegalArgumentException where the request is too long, or the time too short
      */
     public static Future<byte[]> ask(
-            Vertx vertx, PeerGuard guard, HostPort address, byte[] question, Duration timeout) {
-        if (question.length > StrangerFrame.MAX_BYTES) {
+            Vertx vertx, PeerGuard guard, HostPort address, byte[] request, Duration timeout) {
+        if (request.length > StrangerFrame.MAX_BYTES) {
             throw new IllegalArgumentException(
                     "a question of "
-                            + question.length
+                            + request.length
                             + " bytes; "
                             + StrangerFrame.MAX_BYTES
                             + " are allowed");
@@ -89,12 +89,12 @@ public final class StrangerCall {
         }
         StrangerCall call = new StrangerCall(vertx, guard, address, timeout);
         Context context = ((VertxInternal) vertx).createEventLoopContext();
-        Buffer asked = StrangerFrame.ask(question);
+        Buffer asked = StrangerFrame.ask(request);
         context.runOnContext(_ -> call.begin(vertx, asked));
         return call.end.future();
     }
 
-    private void begin(Vertx vertx, Buffer question) {
+    private void begin(Vertx vertx, Buffer request) {
         long timer =
                 vertx.setTimer(
                         timeout.toMillis(),
@@ -109,11 +109,11 @@ public final class StrangerCall {
                 .map(Sockets::address)
                 .compose(client::connect)
                 .onComplete(
-                        connected -> ask(connected, question),
+                        connected -> ask(connected, request),
                         failure -> fail("cannot be reached: " + failure.getMessage()));
     }
 
-    private void ask(NetSocket connected, Buffer question) {
+    private void ask(NetSocket connected, Buffer request) {
         if (end.future().isComplete()) {
             var _ = connected.close();
             return;
@@ -126,7 +126,7 @@ public final class StrangerCall {
         connected.closeHandler(_ -> fail("closed the connection without a response"));
         connected.handler(this::received);
         guard.calling(connected);
-        var _ = connected.write(question);
+        var _ = connected.write(request);
     }
 
     private void received(Buffer chunk) {
@@ -142,9 +142,9 @@ public final class StrangerCall {
 
     private boolean take(byte[] bytes, int at, int length) throws MalformedException {
         StrangerFrame.Reply reply = StrangerFrame.readReply(bytes, at, length);
-        if (reply.refusal() != null) {
-            RefusalReason reason = reply.refusal().reason();
-            fail(reason, "rejected the request (" + reason + "): " + reply.refusal().detail());
+        if (reply.rejection() != null) {
+            RefusalReason reason = reply.rejection().reason();
+            fail(reason, "rejected the request (" + reason + "): " + reply.rejection().detail());
         } else if (reply.answer() != null) {
             end.tryComplete(reply.answer().getBytes());
         }
@@ -155,7 +155,7 @@ public final class StrangerCall {
         fail(null, trouble);
     }
 
-    private void fail(@Nullable RefusalReason refusal, String trouble) {
-        end.tryFail(new Failure(address + " " + trouble, refusal));
+    private void fail(@Nullable RefusalReason rejection, String trouble) {
+        end.tryFail(new Failure(address + " " + trouble, rejection));
     }
 }

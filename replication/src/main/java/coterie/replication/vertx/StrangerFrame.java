@@ -15,19 +15,19 @@ final class StrangerFrame {
     /** What a frame has besides the bytes that it brings: its beginning, and their length. */
     private static final int MARGIN_BYTES = 16;
 
-    /** The longest question, in bytes: it must fit where a hello is expected. */
+    /** The longest request, in bytes: it must fit where a hello is expected. */
     static final int MAX_BYTES = FrameReader.HANDSHAKE_LIMIT_BYTES - MARGIN_BYTES;
 
     /** The longest answer, in bytes. */
-    static final int MAX_ANSWER_BYTES = 8 << 20;
+    static final int MAX_RESPONSE_BYTES = 8 << 20;
 
     /** The longest frame with an answer, in bytes. */
-    static final int ANSWER_LIMIT_BYTES = MAX_ANSWER_BYTES + MARGIN_BYTES;
+    static final int RESPONSE_LIMIT_BYTES = MAX_RESPONSE_BYTES + MARGIN_BYTES;
 
     private StrangerFrame() {}
 
-    static Buffer ask(byte[] question) {
-        return framed(HandshakeFrame.ASK, ProtocolVersion.CURRENT, question);
+    static Buffer ask(byte[] request) {
+        return framed(HandshakeFrame.ASK, ProtocolVersion.CURRENT, request);
     }
 
     static Buffer answer(ProtocolVersion version, byte[] answer) {
@@ -41,20 +41,20 @@ final class StrangerFrame {
         return HandshakeFrame.framed(out);
     }
 
-    /** Reads the bytes of a question or an answer, after the beginning of its frame. */
+    /** Reads the bytes of a request or an answer, after the beginning of its frame. */
     static byte[] read(Input in) throws MalformedException {
         return in.bytes(in.count(1));
     }
 
     /** A response or a rejection. */
-    record Reply(@Nullable Buffer answer, Handshake.@Nullable RefusedByPeer refusal) {}
+    record Reply(@Nullable Buffer answer, Handshake.@Nullable RefusedByPeer rejection) {}
 
     /** Reads what came back. */
     static Reply readReply(byte[] bytes, int from, int length) throws MalformedException {
         Input in = new Input(bytes, from, length);
         HandshakeFrame frame = HandshakeFrame.read(in);
-        if (frame.kind() == HandshakeFrame.REFUSAL) {
-            return new Reply(null, HandshakeFrame.readRefusal(in));
+        if (frame.kind() == HandshakeFrame.REJECTION) {
+            return new Reply(null, HandshakeFrame.readRejection(in));
         }
         if (frame.kind() != HandshakeFrame.ANSWER
                 || !frame.version().isCompatibleWith(ProtocolVersion.CURRENT)) {

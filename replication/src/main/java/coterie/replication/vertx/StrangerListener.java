@@ -9,23 +9,23 @@ import java.util.function.Consumer;
 @FunctionalInterface
 public interface StrangerListener {
 
-    /** The longest question, in bytes. */
-    int MAX_QUESTION_BYTES = StrangerFrame.MAX_BYTES;
+    /** The longest request, in bytes. */
+    int MAX_REQUEST_BYTES = StrangerFrame.MAX_BYTES;
 
     /** The longest answer, in bytes. */
-    int MAX_ANSWER_BYTES = StrangerFrame.MAX_ANSWER_BYTES;
+    int MAX_RESPONSE_BYTES = StrangerFrame.MAX_RESPONSE_BYTES;
 
     /**
      * A stranger asks. Called as a task of any of the shards' loops; it must not tarry. What it
-     * throws stops the node, as whatever a task throws does; a question that makes no sense is to
-     * be expected, and wants an answer that says so.
+     * throws stops the node, as whatever a task throws does; a request that makes no sense is to be
+     * expected, and wants an answer that says so.
      *
-     * @param question what it asks, at most {@link #MAX_QUESTION_BYTES}
+     * @param request what it asks, at most {@link #MAX_REQUEST_BYTES}
      * @param remote where it asks from, for the log
-     * @param answer takes the answer, at most {@link #MAX_ANSWER_BYTES}, on any thread, then or
+     * @param answer takes the answer, at most {@link #MAX_RESPONSE_BYTES}, on any thread, then or
      *     later. Only the first one counts, and only within {@link PeerSettings.Limits#answer()};
      *     after that, and once the stranger has hung up, it is thrown away. Where it is longer the
-     *     stranger is refused
+     *     stranger is rejected
      */
-    void asked(byte[] question, String remote, Consumer<byte[]> answer);
+    void asked(byte[] request, String remote, Consumer<byte[]> answer);
 }

@@ -19,15 +19,15 @@ final class TransportCounters {
     final LongAdder malformedFrames = new LongAdder();
     final LongAdder unknownMessages = new LongAdder();
     final LongAdder droppedSends = new LongAdder();
-    private final Map<RefusalReason, LongAdder> refused = byReason();
-    private final Map<RefusalReason, LongAdder> refusedByPeers = byReason();
+    private final Map<RefusalReason, LongAdder> rejected = byReason();
+    private final Map<RefusalReason, LongAdder> rejectedByPeers = byReason();
 
-    void refused(RefusalReason reason) {
-        count(refused, reason);
+    void rejected(RefusalReason reason) {
+        count(rejected, reason);
     }
 
-    void refusedByPeer(RefusalReason reason) {
-        count(refusedByPeers, reason);
+    void rejectedByPeer(RefusalReason reason) {
+        count(rejectedByPeers, reason);
     }
 
     TransportStatistics snapshot() {
@@ -42,8 +42,8 @@ final class TransportCounters {
                 malformedFrames.sum(),
                 unknownMessages.sum(),
                 droppedSends.sum(),
-                sums(refused),
-                sums(refusedByPeers));
+                sums(rejected),
+                sums(rejectedByPeers));
     }
 
     private static Map<RefusalReason, LongAdder> byReason() {

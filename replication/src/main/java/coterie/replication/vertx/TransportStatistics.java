@@ -15,8 +15,8 @@ import java.util.Map;
  * @param malformedFrames frames that were invalid or too long; each closed its connection
  * @param unknownMessages messages of a kind that only a newer version knows
  * @param droppedSends messages not sent: no connection, the backlog full, or too long for the peer
- * @param refusedHandshakes handshakes that this node rejected, with an entry for every reason
- * @param refusedByPeers this node's handshakes that peers rejected, with an entry for every reason
+ * @param rejectedHandshakes handshakes that this node rejected, with an entry for every reason
+ * @param rejectedByPeers this node's handshakes that peers rejected, with an entry for every reason
  */
 public record TransportStatistics(
         int outgoingConnections,
@@ -29,5 +29,5 @@ public record TransportStatistics(
         long malformedFrames,
         long unknownMessages,
         long droppedSends,
-        Map<RefusalReason, Long> refusedHandshakes,
-        Map<RefusalReason, Long> refusedByPeers) {}
+        Map<RefusalReason, Long> rejectedHandshakes,
+        Map<RefusalReason, Long> rejectedByPeers) {}

@@ -44,13 +44,13 @@ class AgreedStateTest {
                 new HostPort("127.0.0.1", 7_100 + number), new HostPort("::1", 8_100 + number));
     }
 
-    private static AgreedState founding(int members, int partitions) {
+    private static AgreedState initial(int members, int partitions) {
         TreeMap<NodeId, Address> addresses = new TreeMap<>();
         for (int i = 1; i <= members; i++) {
             addresses.put(id(i), address(i));
         }
         List<Member> all = addresses.keySet().stream().map(Member::of).toList();
-        return AgreedState.founding(Ring.founding(all, partitions), addresses);
+        return AgreedState.initial(Ring.initial(all, partitions), addresses);
     }
 
     private static final Gen<Command> commands =
@@ -91,7 +91,7 @@ class AgreedStateTest {
                 200,
                 Gen.lists(commands, 0, 30),
                 example -> {
-                    AgreedState state = founding(3, 8);
+                    AgreedState state = initial(3, 8);
                     for (Command command : example) {
                         Command read = AgreedCodec.decodeCommand(AgreedCodec.encode(command));
                         assertThat(read).isEqualTo(command);
@@ -108,7 +108,7 @@ class AgreedStateTest {
 
     @Test
     void bytesThatWereTamperedWithAreNoStateOrAnother() {
-        AgreedState newest = founding(3, 8).apply(new Command.SetDisk(id(3), 5)).state();
+        AgreedState newest = initial(3, 8).apply(new Command.SetDisk(id(3), 5)).state();
         byte[] sound = AgreedCodec.encode(newest);
         Property.forAll(
                 2_000,
@@ -131,7 +131,7 @@ class AgreedStateTest {
 
     @Test
     void aStateAndACommandAreLaidOutForKeeps() {
-        AgreedState state = founding(1, 2).apply(new Command.SetBucket("b", LAST_WINS)).state();
+        AgreedState state = initial(1, 2).apply(new Command.SetBucket("b", LAST_WINS)).state();
         String member = "02" + "6e31" + "07" + "64656661756c74" + "01";
         String ring = "01" + "01" + member + "02" + "00" + "00";
         String peer = "0e" + "3132372e302e302e313a37313031";
@@ -150,7 +150,7 @@ class AgreedStateTest {
     /** Members that know no such id read the state as long as it has none. */
     @Test
     void theClustersOwnIdIsGivenOnceAndTellsAnotherFormat() {
-        AgreedState plain = founding(1, 2);
+        AgreedState plain = initial(1, 2);
         Command first = new Command.Identify(new ClusterId("00000000deadbeef"));
         AgreedState named = plain.apply(first).state();
 
@@ -167,7 +167,7 @@ class AgreedStateTest {
     /** Members that know of no disks read the state as long as nobody has told one. */
     @Test
     void membersDisksTellAnotherFormat() {
-        AgreedState plain = founding(1, 2);
+        AgreedState plain = initial(1, 2);
         Command first = new Command.SetDisk(id(1), 0xdead);
         AgreedState known = plain.apply(first).state();
         AgreedState replaced = known.apply(new Command.SetDisk(id(1), -1)).state();
@@ -201,7 +201,7 @@ class AgreedStateTest {
 
     @Test
     void anotherDiskOfAMemberBeginsAnEpochAndItsFirstOneDoesNot() {
-        AgreedState none = founding(3, 8);
+        AgreedState none = initial(3, 8);
         AgreedState first = none.apply(new Command.SetDisk(id(2), 5)).state();
         assertThat(first.strong().disks()).containsExactly(Map.entry(id(2), new Disk(5, null)));
         assertThat(first.membership()).isEqualTo(none.membership());
@@ -224,12 +224,12 @@ class AgreedStateTest {
 
     /** But for the epochs' numbers: they are ahead by the one that the disk has begun. */
     @Test
-    void aChangeUnderWayGoesOnAfterAnotherDiskAsIfNothingHadBeen() {
+    void aChangeInProgressGoesOnAfterAnotherDiskAsIfNothingHadBeen() {
         Property.forAll(
                 300,
                 Gen.lists(commands, 0, 30),
                 example -> {
-                    AgreedState undisturbed = founding(3, 8);
+                    AgreedState undisturbed = initial(3, 8);
                     for (Command command : example) {
                         undisturbed = undisturbed.apply(command).state();
                     }
@@ -262,7 +262,7 @@ class AgreedStateTest {
     }
 
     @Test
-    void newerFormatsAreRefused() {
+    void newerFormatsAreRejected() {
         assertThatExceptionOfType(MalformedException.class)
                 .isThrownBy(() -> AgreedCodec.decodeState(new byte[] {6}))
                 .withMessageContaining("format 6");
@@ -274,7 +274,7 @@ class AgreedStateTest {
     @Test
     void aStepIsTakenOnceHoweverOftenItIsProposed() {
         AgreedState begun =
-                founding(3, 8)
+                initial(3, 8)
                         .apply(new Command.Begin(new RingChange.Join(Member.of(id(4))), address(4)))
                         .state();
         Command advance = new Command.Advance(begun.membership().epoch());
@@ -288,9 +288,9 @@ class AgreedStateTest {
         Command weigh = new Command.SetMember(id(2), 3, null);
         Command move = new Command.SetMember(id(2), null, "b");
         Member wanted = new Member(id(2), "b", 3);
-        assertThat(after(founding(3, 8), weigh, move).membership().ring().member(id(2)))
+        assertThat(after(initial(3, 8), weigh, move).membership().ring().member(id(2)))
                 .contains(wanted);
-        assertThat(after(founding(3, 8), move, weigh).membership().ring().member(id(2)))
+        assertThat(after(initial(3, 8), move, weigh).membership().ring().member(id(2)))
                 .contains(wanted);
     }
 
@@ -311,12 +311,12 @@ class AgreedStateTest {
     }
 
     @Test
-    void aMemberIsSetOnlyWhereThereIsOneAndNothingIsUnderWay() {
-        AgreedState begun = founding(3, 8).apply(new Command.SetMember(id(1), 7, null)).state();
+    void aMemberIsSetOnlyWhereThereIsOneAndNothingIsInProgress() {
+        AgreedState begun = initial(3, 8).apply(new Command.SetMember(id(1), 7, null)).state();
         assertThat(begun.apply(new Command.SetMember(id(1), null, "b")).rejected())
                 .extracting(Verdict.Rejected::reason)
                 .isEqualTo(Verdict.Reason.CONFLICT);
-        assertThat(founding(3, 8).apply(new Command.SetMember(id(9), 1, null)).rejected())
+        assertThat(initial(3, 8).apply(new Command.SetMember(id(9), 1, null)).rejected())
                 .extracting(Verdict.Rejected::reason)
                 .isEqualTo(Verdict.Reason.UNKNOWN_MEMBER);
         assertThatExceptionOfType(IllegalArgumentException.class)
@@ -327,7 +327,7 @@ class AgreedStateTest {
 
     @Test
     void aLeaveBelowTheLargestNOfAnyBucketMustBeForced() {
-        AgreedState five = founding(5, 8);
+        AgreedState five = initial(5, 8);
         Command leave = new Command.Begin(new RingChange.Leave(id(1), false), null);
         assertThat(five.apply(leave).rejected()).isNull();
         Applied applied = five.apply(new Command.SetBucket("b", LAST_WINS)).state().apply(leave);

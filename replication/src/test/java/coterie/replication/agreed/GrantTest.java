@@ -37,7 +37,7 @@ class GrantTest {
     @Test
     void credentialsUpToTheLimitOutliveOtherCommandsAndTheirBytes() throws MalformedException {
         AgreedState state =
-                AgreedState.founding(Ring.founding(List.of(Member.of(new NodeId("n1"))), 4));
+                AgreedState.initial(Ring.initial(List.of(Member.of(new NodeId("n1"))), 4));
         for (int i = 0; i <= AgreedState.MAX_CREDENTIALS; i++) {
             Command add =
                     new Command.AddCredential(

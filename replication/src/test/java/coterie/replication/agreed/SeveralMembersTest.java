@@ -21,8 +21,8 @@ class SeveralMembersTest {
     private static final long SECOND = 1_000_000_000L;
 
     private static final AgreedState FIVE =
-            AgreedState.founding(
-                    Ring.founding(
+            AgreedState.initial(
+                    Ring.initial(
                             IntStream.rangeClosed(1, 5).mapToObj(i -> Member.of(node(i))).toList(),
                             16));
 

@@ -59,7 +59,7 @@ class QuorumTest {
     }
 
     @Test
-    void anExplicitNAboveTheMembersIsRefused() {
+    void anExplicitNAboveTheMembersIsRejected() {
         assertThat(settle(4, null, QUORUM, 3)).isNull();
         assertThat(settle(0, null, QUORUM, 3)).isNull();
     }
@@ -76,7 +76,7 @@ class QuorumTest {
     }
 
     @Test
-    void anExplicitCountAboveNIsRefused() {
+    void anExplicitCountAboveNIsRejected() {
         assertThat(settle(2, new Count.Exactly(3), QUORUM, 3)).isNull();
         assertThat(settle(2, new Count.Exactly(0), QUORUM, 3)).isNull();
         assertThat(settle(2, Count.Word.ALL, QUORUM, 3)).isEqualTo(strict(2, 2));

@@ -44,13 +44,13 @@ class AdmissionTest {
 
     private final Set<NodeId> unreachable = new TreeSet<>();
     private final List<Command> proposed = new ArrayList<>();
-    private AgreedState agreed = founding();
+    private AgreedState agreed = initial();
     private @Nullable Decision decision;
     private boolean isUndone;
     private final Admission admission =
             new Admission(CLUSTER, new View(), new Log(), listener -> listener.accept(present()));
 
-    private static AgreedState founding() {
+    private static AgreedState initial() {
         Map<NodeId, Address> addresses = new TreeMap<>();
         List<Member> members = new ArrayList<>();
         for (int i = 1; i <= 3; i++) {
@@ -58,7 +58,7 @@ class AdmissionTest {
             members.add(Member.of(id));
             addresses.put(id, address(i));
         }
-        return AgreedState.founding(Ring.founding(members, 8), addresses);
+        return AgreedState.initial(Ring.initial(members, 8), addresses);
     }
 
     private static Address address(int port) {
@@ -66,9 +66,9 @@ class AdmissionTest {
     }
 
     private Snapshot present() {
-        Bytes state = Bytes.copyOf(AgreedCodec.encode(isUndone ? founding() : agreed));
+        Bytes state = Bytes.copyOf(AgreedCodec.encode(isUndone ? initial() : agreed));
         return new Snapshot(
-                Generation.FIRST, new LogSlot(3), Voters.founding(List.of(N1)), List.of(), state);
+                Generation.FIRST, new LogSlot(3), Voters.initial(List.of(N1)), List.of(), state);
     }
 
     private final class View implements ClusterView {
@@ -116,7 +116,7 @@ class AdmissionTest {
         }
 
         @Override
-        public AgreementView agreement() {
+        public AgreementView metadataLog() {
             return new AgreementView(N1, List.of(N1, N2));
         }
     }
@@ -138,14 +138,14 @@ class AdmissionTest {
         return answers.getFirst();
     }
 
-    private void assertRefused(JoinRequest request, Reason reason, String... words) {
+    private void assertRejected(JoinRequest request, Reason reason, String... words) {
         AgreedState before = agreed;
         assertThat(ask(request))
                 .isInstanceOfSatisfying(
                         Refused.class,
-                        refused -> {
-                            assertThat(refused.reason()).isEqualTo(reason);
-                            assertThat(refused.detail()).contains(words);
+                        rejection -> {
+                            assertThat(rejection.reason()).isEqualTo(reason);
+                            assertThat(rejection.detail()).contains(words);
                         });
         assertThat(agreed).isEqualTo(before);
     }
@@ -178,19 +178,19 @@ class AdmissionTest {
     void whoIsReplacedIsGivenUpOnlyIfItCannotBeReached() {
         ask(replacing(N2));
         assertThat(state(N2)).isEqualTo(MemberState.LEAVING);
-        agreed = founding();
+        agreed = initial();
         unreachable.add(N2);
         ask(replacing(N2));
         assertThat(state(N2)).isEqualTo(MemberState.REMOVED);
-        assertRefused(request(N2, 2, 1), Reason.ID_USED_BEFORE, "n2");
+        assertRejected(request(N2, 2, 1), Reason.ID_USED_BEFORE, "n2");
     }
 
     @Test
     void whoCannotBeAMemberIsToldWhy() {
-        assertRefused(request(N2, 4, 1), Reason.ID_IN_USE, "n2 is already a member, at h:2");
-        assertRefused(request(N4, 3, 1), Reason.ADDRESS_IN_USE, "n3 already has the address h:3");
+        assertRejected(request(N2, 4, 1), Reason.ID_IN_USE, "n2 is already a member, at h:2");
+        assertRejected(request(N4, 3, 1), Reason.ADDRESS_IN_USE, "n3 already has the address h:3");
         JoinRequest plain = request(N4, 4, 1);
-        assertRefused(
+        assertRejected(
                 new JoinRequest(
                         plain.member(),
                         plain.address(),
@@ -200,7 +200,7 @@ class AdmissionTest {
                 Reason.OTHER_CLUSTER,
                 "n4 belongs to the cluster 00000000000000ff",
                 "n1 belongs to the cluster " + CLUSTER);
-        assertRefused(
+        assertRejected(
                 new JoinRequest(
                         plain.member(),
                         plain.address(),
@@ -211,7 +211,7 @@ class AdmissionTest {
                 "n4 reads metadata format 9",
                 "n1 reads metadata format 1");
         assertThat(proposed).isEmpty();
-        assertRefused(replacing(new NodeId("n9")), Reason.REJECTED, "n9 is not a member");
+        assertRejected(replacing(new NodeId("n9")), Reason.REJECTED, "n9 is not a member");
         List<JoinAnswer> answers = new ArrayList<>();
         admission.asked(new byte[] {1, 0}, answers::add);
         assertThat(answers).hasSize(1).first().isInstanceOf(Refused.class);
@@ -223,24 +223,24 @@ class AdmissionTest {
         JoinRequest old =
                 new JoinRequest(plain.member(), plain.address(), null, null, plain.formats(), 1);
         agreed = agreed.apply(new Command.Identify(new ClusterId("00000000000000aa"))).state();
-        assertRefused(old, Reason.OTHER_FORMAT, "n4 supports cluster metadata up to format 1");
+        assertRejected(old, Reason.OTHER_FORMAT, "n4 supports cluster metadata up to format 1");
 
-        agreed = founding().apply(new Command.SetDisk(new NodeId("n1"), 1)).state();
-        assertRefused(old, Reason.OTHER_FORMAT, "the cluster uses format 3");
+        agreed = initial().apply(new Command.SetDisk(new NodeId("n1"), 1)).state();
+        assertRejected(old, Reason.OTHER_FORMAT, "the cluster uses format 3");
 
-        agreed = founding();
+        agreed = initial();
 
         assertThat(ask(old)).isInstanceOf(JoinAnswer.Joined.class);
     }
 
     @Test
-    void oneChangeIsUnderWayAtATimeAndItIsSaidWhich() {
+    void oneChangeIsInProgressAtATimeAndItIsSaidWhich() {
         ask(request(N4, 4, 1));
         JoinRequest next = request(new NodeId("n5"), 5, 1);
-        assertRefused(next, Reason.CHANGE_UNDER_WAY, "n4");
+        assertRejected(next, Reason.CHANGE_UNDER_WAY, "n4");
         assertThat(Reason.CHANGE_UNDER_WAY.mayPass()).isTrue();
         agreed = agreed.apply(new Command.Cancel()).state();
-        assertRefused(request(N4, 4, 1), Reason.ID_USED_BEFORE, "n4 was a member before");
+        assertRejected(request(N4, 4, 1), Reason.ID_USED_BEFORE, "n4 was a member before");
         assertThat(ask(next)).isInstanceOf(JoinAnswer.Joined.class);
     }
 
@@ -253,7 +253,7 @@ class AdmissionTest {
                                         new RingChange.Join(new Member(N4, "a", 0)), address(4)))
                         .state();
         assertThat(ask(request(N4, 4, 0))).isInstanceOf(JoinAnswer.Joined.class);
-        assertRefused(request(new NodeId("n5"), 5, 1), Reason.REJECTED, "why not");
+        assertRejected(request(new NodeId("n5"), 5, 1), Reason.REJECTED, "why not");
     }
 
     private static Decision rejected() {
@@ -263,9 +263,9 @@ class AdmissionTest {
     @Test
     void withoutAMajorityItMayBeAskedAgain() {
         decision = new Decision.Unknown();
-        assertRefused(request(N4, 4, 1), Reason.NOT_AGREED, "n1", "n2");
+        assertRejected(request(N4, 4, 1), Reason.NOT_AGREED, "n1", "n2");
         decision = new Decision.NotAgreed("nobody leads");
-        assertRefused(request(N4, 4, 1), Reason.NOT_AGREED, "nobody leads");
+        assertRejected(request(N4, 4, 1), Reason.NOT_AGREED, "nobody leads");
         assertThat(Reason.NOT_AGREED.mayPass()).isTrue();
     }
 
@@ -275,7 +275,8 @@ class AdmissionTest {
         assertThat(ask(request(N4, 4, 1)))
                 .isInstanceOfSatisfying(
                         Refused.class,
-                        refused -> assertThat(refused.reason()).isEqualTo(Reason.ID_USED_BEFORE));
+                        rejection ->
+                                assertThat(rejection.reason()).isEqualTo(Reason.ID_USED_BEFORE));
     }
 
     @Test
@@ -289,6 +290,6 @@ class AdmissionTest {
         while (agreed.membership().undertaking() != null) {
             agreed = agreed.apply(new Command.Advance(agreed.membership().epoch())).state();
         }
-        assertRefused(request(new NodeId("n5"), 5, 1), Reason.OTHER, "n1 is no longer a member");
+        assertRejected(request(new NodeId("n5"), 5, 1), Reason.OTHER, "n1 is no longer a member");
     }
 }

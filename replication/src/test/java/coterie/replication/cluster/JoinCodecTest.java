@@ -43,7 +43,7 @@ class JoinCodecTest {
                     new Snapshot(
                             Generation.FIRST,
                             new LogSlot(7),
-                            Voters.founding(List.of(new NodeId("n1"))),
+                            Voters.initial(List.of(new NodeId("n1"))),
                             List.of(),
                             Bytes.copyOf(new byte[] {1, 2})));
 
@@ -64,8 +64,8 @@ class JoinCodecTest {
         }
         assertThat(JoinCodec.decodeAnswer(JoinCodec.encode(JOINED))).isEqualTo(JOINED);
         for (Reason reason : Reason.values()) {
-            JoinAnswer refused = new JoinAnswer.Refused(reason, "no");
-            assertThat(JoinCodec.decodeAnswer(JoinCodec.encode(refused))).isEqualTo(refused);
+            JoinAnswer rejected = new JoinAnswer.Refused(reason, "no");
+            assertThat(JoinCodec.decodeAnswer(JoinCodec.encode(rejected))).isEqualTo(rejected);
         }
     }
 
@@ -100,19 +100,19 @@ class JoinCodecTest {
     }
 
     @Test
-    void aRefusalIsCutAtItsLimit() throws MalformedException {
+    void aRejectionIsCutAtItsLimit() throws MalformedException {
         String longest = "x".repeat(JoinCodec.MAX_DETAIL_LENGTH);
-        JoinAnswer refused = new JoinAnswer.Refused(Reason.OTHER, longest);
-        assertThat(JoinCodec.decodeAnswer(JoinCodec.encode(refused))).isEqualTo(refused);
+        JoinAnswer rejected = new JoinAnswer.Refused(Reason.OTHER, longest);
+        assertThat(JoinCodec.decodeAnswer(JoinCodec.encode(rejected))).isEqualTo(rejected);
         assertThat(
                         JoinCodec.decodeAnswer(
                                 JoinCodec.encode(
                                         new JoinAnswer.Refused(Reason.OTHER, longest + "y"))))
-                .isEqualTo(refused);
+                .isEqualTo(rejected);
     }
 
     @Test
-    void whatIsNoRequestIsRefused() throws MalformedException {
+    void whatIsNoRequestIsRejected() throws MalformedException {
         byte[] whole = JoinCodec.encode(PLAIN);
         byte[] ofFirstVersion = Arrays.copyOf(whole, whole.length - 1);
         assertThat(JoinCodec.decodeRequest(ofFirstVersion).newestState()).isEqualTo(1);
@@ -134,7 +134,7 @@ class JoinCodecTest {
     }
 
     @Test
-    void whatIsNoAnswerIsRefused() {
+    void whatIsNoAnswerIsRejected() {
         byte[] whole = JoinCodec.encode(JOINED);
         for (int length = 0; length < whole.length; length++) {
             byte[] cut = Arrays.copyOf(whole, length);

@@ -26,7 +26,7 @@ class LeaseGiverTest {
     private static final NodeId N3 = new NodeId("n3");
     private static final NodeId STRANGER = new NodeId("n9");
     private static final Membership SETTLED =
-            Membership.founding(Ring.founding(List.of(Member.of(N1), Member.of(N2)), 8));
+            Membership.initial(Ring.initial(List.of(Member.of(N1), Member.of(N2)), 8));
     private static final Membership BEGUN = begun();
 
     private final LeaseGiver giver = new LeaseGiver(TERM, 0, new CopiesToMake());
@@ -76,7 +76,7 @@ class LeaseGiverTest {
     }
 
     @Test
-    void answersTheQuestionThatWaitsAndTheNewestOfThoseThatCameMeanwhile() {
+    void answersTheRequestThatWaitsAndTheNewestOfThoseThatCameMeanwhile() {
         hear(N1, 71, SETTLED.epoch(), SECOND);
         hear(N1, 72, SETTLED.epoch(), 2 * SECOND);
         hear(N1, 73, SETTLED.epoch(), 3 * SECOND);

@@ -78,7 +78,7 @@ class LeaseRenewalTest {
     }
 
     @Test
-    void awaitsTheAnswersOfTheLastQuestionsAlone() {
+    void awaitsTheAnswersOfTheLastRequestsAlone() {
         List<RingReport> reports = new ArrayList<>();
         for (int i = 0; i <= LeaseRenewal.MAX_OPEN; i++) {
             reports.add(ask(i * SECOND));

@@ -24,7 +24,7 @@ class StrongListsTest {
     private static AgreedState joining(int taking) {
         List<Member> members =
                 IntStream.rangeClosed(1, 4).mapToObj(i -> Member.of(new NodeId("n" + i))).toList();
-        AgreedState founded = AgreedState.founding(Ring.founding(members, 16));
+        AgreedState founded = AgreedState.initial(Ring.initial(members, 16));
         AgreedState told = founded;
         for (Member member : members.subList(0, taking)) {
             told = told.apply(new Command.SetDisk(member.id(), 1)).state();

@@ -50,7 +50,7 @@ class VoterUpkeepTest {
         for (String zone : zones) {
             members.add(new Member(node(members.size() + 1), zone, 1));
         }
-        return Membership.founding(Ring.founding(members, 16));
+        return Membership.initial(Ring.initial(members, 16));
     }
 
     private static Voters voters(int... numbers) {
@@ -150,9 +150,9 @@ class VoterUpkeepTest {
     }
 
     @Test
-    void foundersAreLeftAloneUntilTheyAreAdmitted() {
-        Voters founding = Voters.founding(List.of(node(1)));
-        assertThat(better(of("a", "a", "a"), founding)).isNull();
+    void initialMembersAreLeftAloneUntilTheyAreAdmitted() {
+        Voters initial = Voters.initial(List.of(node(1)));
+        assertThat(better(of("a", "a", "a"), initial)).isNull();
     }
 
     @Test

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class LockFuzzTest {
 
     @Test
-    void aLockIsReadOrRefused() {
+    void aLockIsReadOrRejected() {
         LockState held = new LockState(300, true, "owner", Duration.ofSeconds(10), 1);
         Fuzz.bytes(
                 _ -> held.encode().bytes(),

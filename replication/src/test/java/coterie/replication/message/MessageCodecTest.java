@@ -230,7 +230,7 @@ class MessageCodecTest {
     }
 
     @Test
-    void refusesKeysThatAreNone() {
+    void rejectsKeysThatAreNone() {
         byte[] read =
                 encode(
                         new Request.Read(

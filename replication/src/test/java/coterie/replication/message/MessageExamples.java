@@ -110,7 +110,7 @@ final class MessageExamples {
     }
 
     private static TransferStatus transfers(
-            Epoch epoch, int mostRunning, SplittableGenerator random) {
+            Epoch epoch, int maxRunning, SplittableGenerator random) {
         return new TransferStatus(
                 epoch,
                 random.nextInt(Integer.MAX_VALUE),
@@ -118,7 +118,7 @@ final class MessageExamples {
                 random.nextInt(Integer.MAX_VALUE),
                 random.nextLong(),
                 random.nextLong(),
-                Gen.lists(MessageExamples::running, 0, mostRunning).from(random));
+                Gen.lists(MessageExamples::running, 0, maxRunning).from(random));
     }
 
     private static TransferStatus.Running running(SplittableGenerator random) {

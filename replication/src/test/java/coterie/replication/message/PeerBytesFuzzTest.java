@@ -56,7 +56,7 @@ class PeerBytesFuzzTest {
     }
 
     @Test
-    void messagesAreReadOrRefused() {
+    void messagesAreReadOrRejected() {
         Gen<byte[]> sound =
                 MessageExamples.ALL.map(message -> {
                     Output out = new Output();
@@ -70,12 +70,12 @@ class PeerBytesFuzzTest {
     }
 
     @Test
-    void whatIsAgreedOnIsReadOrRefused() {
-        AgreedState state = AgreedState.founding(Ring.founding(List.of(Member.of(N1)), 2));
+    void whatIsAgreedOnIsReadOrRejected() {
+        AgreedState state = AgreedState.initial(Ring.initial(List.of(Member.of(N1)), 2));
         for (Command command : COMMANDS) {
             state = state.apply(command).state();
         }
-        Snapshot log = Snapshot.founding(Voters.founding(List.of(N1)), Bytes.copyOf(new byte[3]));
+        Snapshot log = Snapshot.initial(Voters.initial(List.of(N1)), Bytes.copyOf(new byte[3]));
 
         Fuzz.bytes(
                 Gen.oneOf(COMMANDS).map(AgreedCodec::encode),

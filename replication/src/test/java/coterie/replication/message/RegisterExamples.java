@@ -101,7 +101,7 @@ final class RegisterExamples {
                 ballot(random));
     }
 
-    private static Question question(SplittableGenerator random) {
+    private static Question request(SplittableGenerator random) {
         return switch (random.nextInt(6)) {
             case 0 -> random.nextBoolean() ? Question.Read.READ : Question.Read.OUTLINE;
             case 1 -> new Question.Prepare(ballot(random));
@@ -213,7 +213,7 @@ final class RegisterExamples {
                             random.nextBoolean() ? KEYS.from(random) : null);
             case 0 ->
                     new RegisterRequest.Ask(
-                            id, epoch, KEYS.from(random), question(random), timeoutMillis);
+                            id, epoch, KEYS.from(random), request(random), timeoutMillis);
             case 1 ->
                     new RegisterRequest.Propose(
                             id,

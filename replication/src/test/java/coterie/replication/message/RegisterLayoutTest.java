@@ -67,7 +67,7 @@ class RegisterLayoutTest {
     }
 
     @Test
-    void layOutQuestions() {
+    void layOutRequests() {
         String head = "20" + HEAD + KEY_BYTES + "000003e8";
         assertLayout(
                 new RegisterRequest.Ask(0x102, EPOCH, KEY, Question.Read.READ, 1_000), head + "00");
@@ -133,7 +133,7 @@ class RegisterLayoutTest {
     }
 
     @Test
-    void whatIsToFollowNoRegisterIsRefused() {
+    void whatIsToFollowNoRegisterIsRejected() {
         byte[] frame = HexFormat.of().parseHex("b3" + HEAD + "0100");
         assertThatThrownBy(() -> MessageCodec.decode(frame, 0, frame.length))
                 .isInstanceOf(MalformedException.class);

@@ -127,7 +127,7 @@ class PaxosCodecTest {
     }
 
     @Test
-    void questionsAndAnswersAreLaidOutForKeeps() {
+    void requestsAndAnswersAreLaidOutForKeeps() {
         Generation life = Generation.FIRST;
         String head = LIFE + "07" + "03026e32";
         assertLayout(new PaxosMessage.Prepare(life, SLOT, BALLOT), "01" + head);
@@ -203,7 +203,7 @@ class PaxosCodecTest {
     @Test
     void aStateIsLaidOutForKeeps() {
         DurableState state =
-                DurableState.fresh(Snapshot.founding(Voters.founding(List.of(N1)), Bytes.EMPTY), 5)
+                DurableState.fresh(Snapshot.initial(Voters.initial(List.of(N1)), Bytes.EMPTY), 5)
                         .with(new Persist.Noted(N2, 5))
                         .with(new Persist.Enrolled())
                         .with(new Persist.Chosen(LogSlot.FIRST, COMMAND))
@@ -211,7 +211,7 @@ class PaxosCodecTest {
                                 new Persist.Voted(
                                         new AcceptorState(
                                                 BALLOT, new Vote(SLOT, BALLOT, COMMAND))));
-        String founding = "00" + "01" + "026e31" + "0000000000000000" + "00" + "00";
+        String initial = "00" + "01" + "026e31" + "0000000000000000" + "00" + "00";
         assertThat(HexFormat.of().formatHex(DurableStateCodec.encode(state)))
                 .isEqualTo(
                         "01"
@@ -223,7 +223,7 @@ class PaxosCodecTest {
                                 + FIVE
                                 + "03026e32"
                                 + VOTE_BYTES
-                                + founding
+                                + initial
                                 + "01"
                                 + "01"
                                 + COMMAND_BYTES);

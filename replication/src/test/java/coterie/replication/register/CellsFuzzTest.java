@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What strong keys keep in cells is read, or refused. */
+/** What strong keys keep in cells is read, or rejected. */
 @Tag("fuzzing")
 class CellsFuzzTest {
 
@@ -21,8 +21,8 @@ class CellsFuzzTest {
     }
 
     @Test
-    void cellsAreReadOrRefused() {
-        PartitionState partition = PartitionState.founding(2, PartitionState.Part.MEMBER);
+    void cellsAreReadOrRejected() {
+        PartitionState partition = PartitionState.initial(2, PartitionState.Part.MEMBER);
         Register register =
                 new Register(
                         2, BALLOT, BALLOT, true, Register.Knowledge.WHOLE, State.absent(BALLOT));

@@ -34,7 +34,7 @@ class JudgementTest {
     }
 
     @Test
-    void whoComesWithALowerTokenIsRefused() {
+    void whoComesWithALowerTokenIsRejected() {
         assertThat(put(FIRST, HIGH)).isEqualTo(new Outcome.Written(FIRST));
         State before = state;
 
@@ -45,7 +45,7 @@ class JudgementTest {
     }
 
     @Test
-    void whoComesWithTheSameTokenOrAHigherOneIsNotRefused() {
+    void whoComesWithTheSameTokenOrAHigherOneIsNotRejected() {
         put(FIRST, LOW);
 
         assertThat(put(SECOND, LOW)).isEqualTo(new Outcome.Written(SECOND));
@@ -89,7 +89,7 @@ class JudgementTest {
     }
 
     @Test
-    void aWriteThatHasTakenEffectIsNotRefusedAfterwards() {
+    void aWriteThatHasTakenEffectIsNotRejectedAfterwards() {
         put(FIRST, LOW);
         judge(new Wish.Read(HIGH));
 

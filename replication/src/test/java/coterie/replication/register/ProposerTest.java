@@ -17,7 +17,7 @@ class ProposerTest {
     private final List<Proposal> looking = new ArrayList<>();
     private final List<Question> asked = new ArrayList<>();
     private final Proposer proposer = new Proposer(new Port());
-    private final PartitionState partition = PartitionState.founding(1, PartitionState.Part.MEMBER);
+    private final PartitionState partition = PartitionState.initial(1, PartitionState.Part.MEMBER);
     private Acceptor replica = new Acceptor(partition, null, true);
 
     private final class Port implements Proposer.Port {
@@ -39,8 +39,8 @@ class ProposerTest {
         }
 
         @Override
-        public void ask(Question question) {
-            asked.add(question);
+        public void ask(Question request) {
+            asked.add(request);
         }
 
         @Override
@@ -51,10 +51,10 @@ class ProposerTest {
 
     private void answerAll() {
         while (!asked.isEmpty()) {
-            Question question = asked.removeFirst();
-            Answer answer = replica.answer(question);
+            Question request = asked.removeFirst();
+            Answer answer = replica.answer(request);
             replica = new Acceptor(replica.partition(), replica.register(), true);
-            proposer.answered(REPLICA, question, answer);
+            proposer.answered(REPLICA, request, answer);
         }
     }
 

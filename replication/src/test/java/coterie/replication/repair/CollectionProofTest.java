@@ -27,7 +27,7 @@ class CollectionProofTest {
     }
 
     @Test
-    void coversWhatAllReplicasHoldOnceHintsAreGoneAndNothingIsUnderWay() {
+    void coversWhatAllReplicasHoldOnceHintsAreGoneAndNothingIsInProgress() {
         step(100, 99L, verified(7, 10), verified(9, 20));
         assertThat(proof.covers(7)).isFalse();
 

@@ -40,8 +40,8 @@ class LatenciesTest {
             latencies.observe(A, 1);
             latencies.observe(B, 60_000_000_000L);
         }
-        assertThat(latencies.hedgeAfterNanos(A)).isEqualTo(Latencies.LEAST_HEDGE_NANOS);
-        assertThat(latencies.hedgeAfterNanos(B)).isEqualTo(Latencies.MOST_HEDGE_NANOS);
+        assertThat(latencies.hedgeAfterNanos(A)).isEqualTo(Latencies.MIN_HEDGE_NANOS);
+        assertThat(latencies.hedgeAfterNanos(B)).isEqualTo(Latencies.MAX_HEDGE_NANOS);
     }
 
     @Test
@@ -51,23 +51,23 @@ class LatenciesTest {
         latencies.asked(A, 0);
         assertThat(order(1_000_000)).containsExactly(A, B);
         assertThat(order(20_000_000)).containsExactly(B, A);
-        latencies.asked(A, Latencies.MOST_SILENCE_NANOS - 1);
-        assertThat(latencies.isSilent(A, Latencies.MOST_SILENCE_NANOS - 1)).isFalse();
-        assertThat(latencies.isSilent(A, Latencies.MOST_SILENCE_NANOS)).isTrue();
+        latencies.asked(A, Latencies.MAX_SILENCE_NANOS - 1);
+        assertThat(latencies.isSilent(A, Latencies.MAX_SILENCE_NANOS - 1)).isFalse();
+        assertThat(latencies.isSilent(A, Latencies.MAX_SILENCE_NANOS)).isTrue();
 
-        latencies.heard(A, Latencies.MOST_SILENCE_NANOS + 1);
+        latencies.heard(A, Latencies.MAX_SILENCE_NANOS + 1);
 
-        assertThat(latencies.isSilent(A, 3 * Latencies.MOST_SILENCE_NANOS)).isFalse();
-        assertThat(order(3 * Latencies.MOST_SILENCE_NANOS)).containsExactly(A, B);
+        assertThat(latencies.isSilent(A, 3 * Latencies.MAX_SILENCE_NANOS)).isFalse();
+        assertThat(order(3 * Latencies.MAX_SILENCE_NANOS)).containsExactly(A, B);
     }
 
     @Test
     void anAnswerThatWasLostIsNotWaitedForForEver() {
         latencies.asked(A, 0);
-        assertThat(latencies.isSilent(A, Latencies.LOST_ANSWER_NANOS)).isTrue();
-        assertThat(latencies.isSilent(A, Latencies.LOST_ANSWER_NANOS + 1)).isFalse();
-        latencies.asked(A, Latencies.LOST_ANSWER_NANOS + 1);
-        assertThat(latencies.isSilent(A, 2 * Latencies.LOST_ANSWER_NANOS)).isTrue();
+        assertThat(latencies.isSilent(A, Latencies.LOST_RESPONSE_NANOS)).isTrue();
+        assertThat(latencies.isSilent(A, Latencies.LOST_RESPONSE_NANOS + 1)).isFalse();
+        latencies.asked(A, Latencies.LOST_RESPONSE_NANOS + 1);
+        assertThat(latencies.isSilent(A, 2 * Latencies.LOST_RESPONSE_NANOS)).isTrue();
     }
 
     @Test

@@ -15,7 +15,7 @@ class RecordFuzzTest {
 
     /** A record stands in a cell whose checksum was right, so nonsense there is a fault. */
     @Test
-    void recordsAreReadOrRefused() {
+    void recordsAreReadOrRejected() {
         TransactionRecord open =
                 new TransactionRecord(
                         1, new Version(3, 4), TransactionRecord.Undecided.OPEN, List.of(KEY, KEY));

@@ -40,7 +40,7 @@ final class Fixture implements AutoCloseable {
                     Duration.ofMillis(50),
                     Duration.ofSeconds(10));
 
-    private static final int LEAST_PORT = 15_000;
+    private static final int MIN_PORT = 15_000;
     private static final int PORTS = 15_000;
     private static final long GIVE_UP_NANOS = 30_000_000_000L;
 
@@ -55,7 +55,7 @@ final class Fixture implements AutoCloseable {
      */
     private static Map<NodeId, HostPort> freeAddresses() {
         Map<NodeId, HostPort> addresses = new TreeMap<>();
-        int port = LEAST_PORT + (int) (System.nanoTime() / 1_000 % PORTS);
+        int port = MIN_PORT + (int) (System.nanoTime() / 1_000 % PORTS);
         for (NodeId node : List.of(N1, N2, N3)) {
             while (!isFree(port)) {
                 port++;

@@ -42,13 +42,13 @@ class HandshakeFuzzTest {
     }
 
     @Test
-    void firstFramesAreJudgedOrRefused() {
+    void firstFramesAreJudgedOrRejected() {
         Handshake judge = of(Fixture.N1);
         List<Buffer> sound =
                 List.of(
                         of(Fixture.N2).hello(0),
                         StrangerFrame.ask(new byte[9]),
-                        HandshakeFrame.refusal(RefusalReason.OTHER, "no"));
+                        HandshakeFrame.rejection(RefusalReason.OTHER, "no"));
         Fuzz.bytes(
                 Gen.oneOf(sound).map(Buffer::getBytes),
                 frames ->

@@ -91,7 +91,7 @@ class HandshakeTest {
         assertThat(
                         HexFormat.of()
                                 .formatHex(
-                                        HandshakeFrame.refusal(RefusalReason.OTHER_CLUSTER, "no")
+                                        HandshakeFrame.rejection(RefusalReason.OTHER_CLUSTER, "no")
                                                 .getBytes()))
                 .isEqualTo("0000000d" + "436f7465" + "03" + "0001" + "0000" + "03" + "02" + "6e6f");
     }
@@ -130,7 +130,7 @@ class HandshakeTest {
                                 assertThat(accepted.version()).isEqualTo(ProtocolVersion.CURRENT));
     }
 
-    private PeerSettings founding(NodeId self, int portOfN2) {
+    private PeerSettings initial(NodeId self, int portOfN2) {
         PeerSettings settings = fixture.settings(self);
         return new PeerSettings(
                 settings.clusterId(),
@@ -147,12 +147,12 @@ class HandshakeTest {
     }
 
     @Test
-    void refusesAFounderThatWasGivenAnotherListAndSaysWhereItDiffers() throws Exception {
-        byte[] hello = helloOf(founding(N2, 2));
-        assertThat(RawPeer.handshake(founding(N1, 2)).judge(hello, 0, hello.length))
+    void rejectsAInitialMemberThatWasGivenAnotherListAndSaysWhereItDiffers() throws Exception {
+        byte[] hello = helloOf(initial(N2, 2));
+        assertThat(RawPeer.handshake(initial(N1, 2)).judge(hello, 0, hello.length))
                 .isInstanceOf(Handshake.Accepted.class);
         assertThat(judge(hello)).isInstanceOf(Handshake.Accepted.class);
-        assertThat(RawPeer.handshake(founding(N1, 3)).judge(hello, 0, hello.length))
+        assertThat(RawPeer.handshake(initial(N1, 3)).judge(hello, 0, hello.length))
                 .isEqualTo(
                         new Handshake.Refused(
                                 RefusalReason.OTHER_FOUNDERS,
@@ -163,9 +163,9 @@ class HandshakeTest {
 
     /** The cluster knows where its members are by now, and the list of its founding does not. */
     @Test
-    void takesAFounderThatBeginsAnewWhereTheClusterHasMoved() throws Exception {
-        byte[] hello = helloOf(founding(N2, 3));
-        PeerSettings settings = founding(N1, 2);
+    void takesAInitialMemberThatBeginsAnewWhereTheClusterHasMoved() throws Exception {
+        byte[] hello = helloOf(initial(N2, 3));
+        PeerSettings settings = initial(N1, 2);
         Peers peers = new Peers(settings, new TransportCounters());
         Handshake formed = handshake(settings, peers);
         peers.clusterIs(OTHER);
@@ -199,7 +199,7 @@ class HandshakeTest {
 
     /** Both were founded by the same list of names. */
     @Test
-    void refusesANodeOfAClusterThatHasAnotherIdOfItsOwn() throws Exception {
+    void rejectsANodeOfAClusterThatHasAnotherIdOfItsOwn() throws Exception {
         PeerSettings theirs = fixture.settings(N2);
         Peers there = new Peers(theirs, new TransportCounters());
         Peers here = new Peers(fixture.settings(N1), new TransportCounters());
@@ -229,7 +229,7 @@ class HandshakeTest {
                 settings.advertised(),
                 settings.httpAdvertised(),
                 settings.peers(),
-                settings.founders(),
+                settings.initialMembers(),
                 life,
                 settings.limits(),
                 PeerGuard.NONE,
@@ -237,7 +237,7 @@ class HandshakeTest {
     }
 
     @Test
-    void refusesASecondProcessOfANameAsLongAsTheFirstIsThere() throws Exception {
+    void rejectsASecondProcessOfANameAsLongAsTheFirstIsThere() throws Exception {
         PeerTransport one = fixture.start(living(N1, 1), heard);
         PeerTransport two = fixture.start(living(N2, 2), new Recorder());
         heard.waitFor("connected n2");
@@ -247,9 +247,10 @@ class HandshakeTest {
             assertThat(copy.greet(living(N2, 3), living(N1, 1)))
                     .isInstanceOfSatisfying(
                             Handshake.RefusedByPeer.class,
-                            refused -> {
-                                assertThat(refused.reason()).isEqualTo(RefusalReason.RUNS_TWICE);
-                                assertThat(refused.detail()).contains("node n2 is already running");
+                            rejected -> {
+                                assertThat(rejected.reason()).isEqualTo(RefusalReason.RUNS_TWICE);
+                                assertThat(rejected.detail())
+                                        .contains("node n2 is already running");
                             });
         }
         Fixture.await(two.abort());
@@ -263,7 +264,7 @@ class HandshakeTest {
     }
 
     @Test
-    void refusesAnotherMajorVersionWithoutReadingOn() throws Exception {
+    void rejectsAnotherMajorVersionWithoutReadingOn() throws Exception {
         byte[] hello = Arrays.copyOf(helloOf(fixture.settings(N2)), 9);
         hello[6] = 2;
         assertThat(judge(hello))
@@ -274,7 +275,7 @@ class HandshakeTest {
     }
 
     @Test
-    void namesBothClustersWhenItRefusesOne() throws Exception {
+    void namesBothClustersWhenItRejectsOne() throws Exception {
         assertThat(judge(helloOf(fixture.settings(OTHER, N2, Fixture.LIMITS))))
                 .isEqualTo(
                         new Handshake.Refused(
@@ -284,7 +285,7 @@ class HandshakeTest {
     }
 
     @Test
-    void refusesStrangersAndItsOwnName() throws Exception {
+    void rejectsStrangersAndItsOwnName() throws Exception {
         assertThat(judge(helloOf(fixture.settings(new NodeId("n9")))))
                 .isEqualTo(
                         new Handshake.Refused(
@@ -312,7 +313,7 @@ class HandshakeTest {
     }
 
     @Test
-    void readsAQuestionInsteadOfAHelloAndNoneThatIsCut() throws Exception {
+    void readsARequestInsteadOfAHelloAndNoneThatIsCut() throws Exception {
         byte[] ask = withoutLength(StrangerFrame.ask(new byte[] {1, 2}).getBytes());
         assertThat(judge(ask))
                 .isEqualTo(
@@ -331,7 +332,7 @@ class HandshakeTest {
     }
 
     @Test
-    void takesNoQuestionForAWelcome() {
+    void takesNoRequestForAWelcome() {
         byte[] ask = withoutLength(StrangerFrame.ask(new byte[] {1, 2}).getBytes());
         assertThatThrownBy(() ->
                         RawPeer.handshake(fixture.settings(N1)).answer(N2, ask, 0, ask.length))
@@ -363,7 +364,7 @@ class HandshakeTest {
                 fixture.start(fixture.settings(OTHER, N2, Fixture.LIMITS), new Recorder());
         heard.waitFor("disconnected n2");
         Fixture.until(() -> refusals(ours) > 1 && refusals(theirs) > 1);
-        assertThat(theirs.statistics().refusedHandshakes().get(RefusalReason.OTHER_CLUSTER))
+        assertThat(theirs.statistics().rejectedHandshakes().get(RefusalReason.OTHER_CLUSTER))
                 .isGreaterThan(1);
         assertThat(ours.statistics().outgoingConnections()).isZero();
         assertThat(ours.statistics().incomingConnections()).isZero();
@@ -372,12 +373,12 @@ class HandshakeTest {
     private static long refusals(PeerTransport transport) {
         return transport
                 .statistics()
-                .refusedByPeers()
+                .rejectedByPeers()
                 .getOrDefault(RefusalReason.OTHER_CLUSTER, 0L);
     }
 
     @Test
-    void saysOnlyOnceWhyItRefuses() {
+    void saysOnlyOnceWhyItRejects() {
         RefusalLog log = new RefusalLog();
         assertThat(log.log("h", RefusalReason.UNKNOWN_NODE, "node x")).isTrue();
         assertThat(log.log("h", RefusalReason.UNKNOWN_NODE, "node x")).isFalse();

@@ -63,21 +63,21 @@ class HostilePeerTest {
             assertThat(peer.isClosedByPeer()).isTrue();
         }
         assertThat(node.statistics().malformedFrames()).isEqualTo(1);
-        assertThat(node.statistics().refusedHandshakes())
+        assertThat(node.statistics().rejectedHandshakes())
                 .containsEntry(RefusalReason.MALFORMED, 1L);
     }
 
     @Test
-    void saysWhyItRefusesAFrameThatIsNoHandshake() throws Exception {
+    void saysWhyItRejectsAFrameThatIsNoHandshake() throws Exception {
         try (RawPeer peer = new RawPeer(fixture.address(N1))) {
             peer.writeFrame("what is this".getBytes(StandardCharsets.US_ASCII));
             byte[] answer = peer.readFrame();
             assertThat(RawPeer.handshake(fixture.settings(N2)).answer(N1, answer, 0, answer.length))
                     .isInstanceOfSatisfying(
                             Handshake.RefusedByPeer.class,
-                            refused -> {
-                                assertThat(refused.reason()).isEqualTo(RefusalReason.MALFORMED);
-                                assertThat(refused.detail()).contains("invalid handshake");
+                            rejected -> {
+                                assertThat(rejected.reason()).isEqualTo(RefusalReason.MALFORMED);
+                                assertThat(rejected.detail()).contains("invalid handshake");
                             });
             assertThat(peer.isClosedByPeer()).isTrue();
         }
@@ -94,7 +94,7 @@ class HostilePeerTest {
     }
 
     @Test
-    void refusesAHandshakeThatIsLongerThanAnyCanBe() throws Exception {
+    void rejectsAHandshakeThatIsLongerThanAnyCanBe() throws Exception {
         try (RawPeer peer = new RawPeer(fixture.address(N1))) {
             peer.write(HexFormat.of().parseHex("00001001"));
             assertThat(peer.isClosedByPeer()).isTrue();
@@ -187,7 +187,7 @@ class HostilePeerTest {
     void turnsAwayWhoComesWhenTooManyWaitForTheirHandshake() throws Exception {
         List<RawPeer> waiting = new ArrayList<>();
         try {
-            for (int i = 0; i < PeerServer.MOST_UNGREETED; i++) {
+            for (int i = 0; i < PeerServer.MAX_UNGREETED; i++) {
                 waiting.add(new RawPeer(fixture.address(N1)));
             }
             try (RawPeer peer = new RawPeer(fixture.address(N1))) {
@@ -198,12 +198,12 @@ class HostilePeerTest {
                 peer.close();
             }
         }
-        assertThat(node.statistics().refusedHandshakes())
+        assertThat(node.statistics().rejectedHandshakes())
                 .containsEntry(RefusalReason.OVERLOADED, 1L);
         Fixture.until(this::isAccepted);
     }
 
-    /** A connection whose question waits for its answer. */
+    /** A connection whose request waits for its answer. */
     private RawPeer asking() throws Exception {
         node.answerStrangersBy((_, _, answer) -> asked.add(answer));
         RawPeer stranger = new RawPeer(fixture.address(N1));
@@ -211,20 +211,20 @@ class HostilePeerTest {
         return stranger;
     }
 
-    private void assertRefused(RawPeer stranger, RefusalReason reason) throws Exception {
+    private void assertRejected(RawPeer stranger, RefusalReason reason) throws Exception {
         byte[] answer = stranger.readFrame();
-        assertThat(StrangerFrame.readReply(answer, 0, answer.length).refusal())
-                .satisfies(refusal -> assertThat(refusal.reason()).isEqualTo(reason));
+        assertThat(StrangerFrame.readReply(answer, 0, answer.length).rejection())
+                .satisfies(rejection -> assertThat(rejection.reason()).isEqualTo(reason));
         assertThat(stranger.isClosedByPeer()).isTrue();
-        assertThat(node.statistics().refusedHandshakes()).containsEntry(reason, 1L);
+        assertThat(node.statistics().rejectedHandshakes()).containsEntry(reason, 1L);
     }
 
     @Test
-    void takesOneQuestionOnAConnectionAndNothingElse() throws Exception {
+    void takesOneRequestOnAConnectionAndNothingElse() throws Exception {
         try (RawPeer stranger = asking()) {
             Consumer<byte[]> answer = Recorder.await(asked);
             stranger.write(StrangerFrame.ask(new byte[] {2}).getBytes());
-            assertRefused(stranger, RefusalReason.MALFORMED);
+            assertRejected(stranger, RefusalReason.MALFORMED);
             answer.accept(new byte[1]);
         }
         assertThat(node.statistics().malformedFrames()).isEqualTo(1);
@@ -232,7 +232,7 @@ class HostilePeerTest {
     }
 
     @Test
-    void takesNoMessageAfterAQuestionAndNoLongFrame() throws Exception {
+    void takesNoMessageAfterARequestAndNoLongFrame() throws Exception {
         for (String what : List.of("00000009" + "00".repeat(9), "00001001", "00000000")) {
             long before = node.statistics().malformedFrames();
             try (RawPeer stranger = asking()) {
@@ -246,28 +246,28 @@ class HostilePeerTest {
     }
 
     @Test
-    void takesNoQuestionWhoseLengthLies() throws Exception {
+    void takesNoRequestWhoseLengthLies() throws Exception {
         node.answerStrangersBy((_, _, answer) -> asked.add(answer));
         try (RawPeer stranger = new RawPeer(fixture.address(N1))) {
             stranger.writeFrame(
                     HexFormat.of().parseHex("436f7465" + "04" + "00010000" + "7f" + "01"));
-            assertRefused(stranger, RefusalReason.MALFORMED);
+            assertRejected(stranger, RefusalReason.MALFORMED);
         }
         assertThat(asked).isEmpty();
     }
 
     @Test
-    void takesNoQuestionInAnotherProtocol() throws Exception {
+    void takesNoRequestInAnotherProtocol() throws Exception {
         node.answerStrangersBy((_, _, answer) -> asked.add(answer));
         try (RawPeer stranger = new RawPeer(fixture.address(N1))) {
             stranger.writeFrame(HexFormat.of().parseHex("436f7465" + "04" + "00020000"));
-            assertRefused(stranger, RefusalReason.INCOMPATIBLE_VERSION);
+            assertRejected(stranger, RefusalReason.INCOMPATIBLE_VERSION);
         }
         assertThat(asked).isEmpty();
     }
 
     @Test
-    void takesNoQuestionAndNoSecondHelloFromAGreetedPeer() throws Exception {
+    void takesNoRequestAndNoSecondHelloFromAGreetedPeer() throws Exception {
         node.answerStrangersBy((_, _, answer) -> asked.add(answer));
         try (RawPeer peer = greeted()) {
             peer.write(StrangerFrame.ask(new byte[32]).getBytes());
@@ -283,7 +283,7 @@ class HostilePeerTest {
     }
 
     @Test
-    void questionsThatWaitKeepNoPeerFromItsHandshake() throws Exception {
+    void requestsThatWaitKeepNoPeerFromItsHandshake() throws Exception {
         List<RawPeer> strangers = new ArrayList<>();
         try {
             for (int i = 0; i < OpenQuestions.MOST; i++) {
@@ -292,7 +292,7 @@ class HostilePeerTest {
             }
             greeted().close();
             try (RawPeer more = asking()) {
-                assertRefused(more, RefusalReason.OVERLOADED);
+                assertRejected(more, RefusalReason.OVERLOADED);
             }
         } finally {
             for (RawPeer stranger : strangers) {
@@ -327,6 +327,6 @@ class HostilePeerTest {
         try (RawPeer peer = new RawPeer(fixture.address(N1))) {
             assertThat(peer.isClosedByPeer()).isTrue();
         }
-        assertThat(node.statistics().refusedHandshakes()).containsEntry(RefusalReason.TIMEOUT, 1L);
+        assertThat(node.statistics().rejectedHandshakes()).containsEntry(RefusalReason.TIMEOUT, 1L);
     }
 }

@@ -139,7 +139,7 @@ class MembersComeAndGoTest {
         for (ShardLoop loop : one.shards()) {
             assertThat(connections(loop)).isEmpty();
         }
-        assertThat(two.statistics().refusedByPeers())
+        assertThat(two.statistics().rejectedByPeers())
                 .containsEntry(RefusalReason.FORMER_MEMBER, 2L);
         send(one, 0, N2, ping(3));
         Fixture.until(() -> one.statistics().droppedSends() == 1);
@@ -154,7 +154,8 @@ class MembersComeAndGoTest {
             two = fixture.start(knowing(N2, N1), heard2);
             try (RawPeer wrong = new RawPeer(server.accept())) {
                 wrong.readFrame();
-                wrong.write(HandshakeFrame.refusal(RefusalReason.FORMER_MEMBER, "gone").getBytes());
+                wrong.write(
+                        HandshakeFrame.rejection(RefusalReason.FORMER_MEMBER, "gone").getBytes());
                 heard2.waitFor("turned away by n1: gone");
             }
             send(two, 0, N1, ping(1));
@@ -173,8 +174,8 @@ class MembersComeAndGoTest {
     void oneThatNeverWasAMemberIsUnknownAndNotFormer() throws Exception {
         PeerTransport one = fixture.start(knowing(N1), heard1);
         one.membersAre(members(N1), Set.of(N3));
-        assertThat(refusalOf(N2)).isEqualTo(RefusalReason.UNKNOWN_NODE);
-        assertThat(refusalOf(N3)).isEqualTo(RefusalReason.FORMER_MEMBER);
+        assertThat(rejectionOf(N2)).isEqualTo(RefusalReason.UNKNOWN_NODE);
+        assertThat(rejectionOf(N3)).isEqualTo(RefusalReason.FORMER_MEMBER);
         one.membersAre(members(N1, N2), Set.of(N3));
         try (RawPeer peer = new RawPeer(fixture.address(N1))) {
             assertThat(peer.greet(knowing(N2, N1), knowing(N1)))
@@ -182,7 +183,7 @@ class MembersComeAndGoTest {
         }
     }
 
-    private RefusalReason refusalOf(NodeId stranger) throws Exception {
+    private RefusalReason rejectionOf(NodeId stranger) throws Exception {
         try (RawPeer peer = new RawPeer(fixture.address(N1))) {
             return ((Handshake.RefusedByPeer) peer.greet(knowing(stranger), knowing(N1))).reason();
         }

@@ -54,14 +54,14 @@ class PeerGuardTest {
     }
 
     /** The first neither lets the second in nor speaks to it. */
-    private static void assertRefuses(PeerGuard first, PeerGuard second) throws Exception {
+    private static void assertRejects(PeerGuard first, PeerGuard second) throws Exception {
         try (Fixture fixture = new Fixture()) {
             PeerTransport n1 = fixture.start(fixture.settings(N1).with(first), new Recorder());
             fixture.start(fixture.settings(N2).with(second), new Recorder());
             Fixture.until(() ->
-                    n1.peers().getFirst().refusal() == RefusalReason.UNTRUSTED
+                    n1.peers().getFirst().rejection() == RefusalReason.UNTRUSTED
                             && n1.statistics()
-                                            .refusedHandshakes()
+                                            .rejectedHandshakes()
                                             .getOrDefault(RefusalReason.UNTRUSTED, 0L)
                                     > 0);
             assertThat(n1.statistics().incomingConnections()).isZero();
@@ -71,18 +71,18 @@ class PeerGuardTest {
 
     @Test
     void aSecretKeepsOutWhoHasAnotherOrNone() throws Exception {
-        assertRefuses(secrets(REQUIRE, SECRET), secrets(REQUIRE, "another"));
-        assertRefuses(secrets(REQUIRE, SECRET), PeerGuard.NONE);
+        assertRejects(secrets(REQUIRE, SECRET), secrets(REQUIRE, "another"));
+        assertRejects(secrets(REQUIRE, SECRET), PeerGuard.NONE);
     }
 
     @Test
     void tlsKeepsOutAnotherAuthorityAnotherNameAndPlainText() throws Exception {
         Authority ours = Authority.named("ours");
         PeerGuard guard = tls(ours, ours, "n1", REQUIRE, SECRET);
-        assertRefuses(guard, tls(Authority.named("theirs"), ours, "n2", REQUIRE));
-        assertRefuses(guard, tls(ours, ours, "n3", REQUIRE));
-        assertRefuses(guard, secrets(REQUIRE, SECRET));
-        assertRefuses(guard, PeerGuard.NONE);
+        assertRejects(guard, tls(Authority.named("theirs"), ours, "n2", REQUIRE));
+        assertRejects(guard, tls(ours, ours, "n3", REQUIRE));
+        assertRejects(guard, secrets(REQUIRE, SECRET));
+        assertRejects(guard, PeerGuard.NONE);
     }
 
     @Test
@@ -93,7 +93,7 @@ class PeerGuardTest {
         assertMeet(guard, tls(ours, ours, "n*.db.example", REQUIRE));
         for (String other :
                 List.of("n20.db.example", "db.n2.example", "m*.db.example", "n2*2.example")) {
-            assertRefuses(guard, tls(ours, ours, other, REQUIRE));
+            assertRejects(guard, tls(ours, ours, other, REQUIRE));
         }
     }
 

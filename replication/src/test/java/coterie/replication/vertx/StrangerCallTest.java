@@ -20,16 +20,16 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** One question to a member, over real sockets. */
+/** One request to a member, over real sockets. */
 class StrangerCallTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private final Vertx vertx = Vertx.vertx();
     private final Fixture fixture = new Fixture();
     private final BlockingQueue<Heard> heard = new LinkedBlockingQueue<>();
 
-    private record Heard(String question, String remote, Consumer<byte[]> answer) {}
+    private record Heard(String request, String remote, Consumer<byte[]> answer) {}
 
     @AfterEach
     void close() {
@@ -40,18 +40,18 @@ class StrangerCallTest {
 
     private PeerTransport member(PeerSettings.Limits limits) {
         PeerTransport member = fixture.create(fixture.settings(Fixture.CLUSTER, N1, limits), 1);
-        member.answerStrangersBy((question, remote, answer) ->
-                heard.add(new Heard(new String(question, UTF_8), remote, answer)));
+        member.answerStrangersBy((request, remote, answer) ->
+                heard.add(new Heard(new String(request, UTF_8), remote, answer)));
         fixture.start(member, new Recorder());
         return member;
     }
 
-    private Future<byte[]> ask(String question) {
-        return ask(question.getBytes(UTF_8), PATIENCE);
+    private Future<byte[]> ask(String request) {
+        return ask(request.getBytes(UTF_8), TIMEOUT);
     }
 
-    private Future<byte[]> ask(byte[] question, Duration timeout) {
-        return StrangerCall.ask(vertx, PeerGuard.NONE, fixture.address(N1), question, timeout);
+    private Future<byte[]> ask(byte[] request, Duration timeout) {
+        return StrangerCall.ask(vertx, PeerGuard.NONE, fixture.address(N1), request, timeout);
     }
 
     private static StrangerCall.Failure failureOf(Future<byte[]> call) {
@@ -66,17 +66,17 @@ class StrangerCallTest {
     }
 
     private static long refusals(PeerTransport member, RefusalReason reason) {
-        return member.statistics().refusedHandshakes().getOrDefault(reason, 0L);
+        return member.statistics().rejectedHandshakes().getOrDefault(reason, 0L);
     }
 
     @Test
-    void bringsAQuestionAndTakesTheAnswerBack() throws Exception {
+    void bringsARequestAndTakesTheAnswerBack() throws Exception {
         PeerTransport member = member(Fixture.LIMITS);
         Future<byte[]> call = ask("may I join?");
-        Heard question = Recorder.await(heard);
-        assertThat(question.question()).isEqualTo("may I join?");
-        assertThat(question.remote()).startsWith("127.0.0.1:");
-        question.answer().accept("yes".getBytes(UTF_8));
+        Heard request = Recorder.await(heard);
+        assertThat(request.request()).isEqualTo("may I join?");
+        assertThat(request.remote()).startsWith("127.0.0.1:");
+        request.answer().accept("yes".getBytes(UTF_8));
         assertThat(Fixture.await(call)).asString(UTF_8).isEqualTo("yes");
         assertThat(member.statistics().malformedFrames()).isZero();
         assertThat(member.statistics().incomingConnections()).isZero();
@@ -89,9 +89,9 @@ class StrangerCallTest {
             stranger.write(
                     HexFormat.of()
                             .parseHex("0000000c" + "436f7465" + "04" + "00010000" + "02" + "6869"));
-            Heard question = Recorder.await(heard);
-            assertThat(question.question()).isEqualTo("hi");
-            question.answer().accept("you".getBytes(UTF_8));
+            Heard request = Recorder.await(heard);
+            assertThat(request.request()).isEqualTo("hi");
+            request.answer().accept("you".getBytes(UTF_8));
             assertThat(stranger.readFrame())
                     .isEqualTo(
                             HexFormat.of()
@@ -101,24 +101,24 @@ class StrangerCallTest {
     }
 
     @Test
-    void takesTheLongestQuestionAndTheLongestAnswer() throws Exception {
+    void takesTheLongestRequestAndTheLongestAnswer() throws Exception {
         member(Fixture.LIMITS);
-        byte[] question = new byte[StrangerListener.MAX_QUESTION_BYTES];
-        byte[] answer = new byte[StrangerListener.MAX_ANSWER_BYTES];
+        byte[] request = new byte[StrangerListener.MAX_REQUEST_BYTES];
+        byte[] answer = new byte[StrangerListener.MAX_RESPONSE_BYTES];
         for (int i = 0; i < answer.length; i++) {
             answer[i] = (byte) (i * 31);
         }
-        Future<byte[]> call = ask(question, PATIENCE);
+        Future<byte[]> call = ask(request, TIMEOUT);
         Heard asked = Recorder.await(heard);
-        assertThat(asked.question()).hasSize(question.length);
+        assertThat(asked.request()).hasSize(request.length);
         asked.answer().accept(answer);
         assertThat(Fixture.await(call)).isEqualTo(answer);
     }
 
     @Test
     void asksNothingThatIsTooLongAndWaitsAtLeastAMoment() {
-        byte[] tooLong = new byte[StrangerListener.MAX_QUESTION_BYTES + 1];
-        assertThatThrownBy(() -> ask(tooLong, PATIENCE))
+        byte[] tooLong = new byte[StrangerListener.MAX_REQUEST_BYTES + 1];
+        assertThatThrownBy(() -> ask(tooLong, TIMEOUT))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("4080 are allowed");
         assertThatThrownBy(() -> ask(new byte[1], Duration.ZERO))
@@ -129,14 +129,14 @@ class StrangerCallTest {
     void saysThatNobodyIsThere() {
         assertThat(failureOf(ask("hello?")))
                 .hasMessageStartingWith(fixture.address(N1) + " cannot be reached: ")
-                .satisfies(failure -> assertThat(failure.refusal()).isNull());
+                .satisfies(failure -> assertThat(failure.rejection()).isNull());
     }
 
     @Test
-    void saysWhyItIsRefused() throws Exception {
+    void saysWhyItIsRejected() throws Exception {
         PeerTransport member = fixture.start(fixture.settings(N1), new Recorder());
         StrangerCall.Failure failure = failureOf(ask("hello?"));
-        assertThat(failure.refusal()).isEqualTo(RefusalReason.NO_ANSWER);
+        assertThat(failure.rejection()).isEqualTo(RefusalReason.NO_ANSWER);
         assertThat(failure)
                 .hasMessage(
                         fixture.address(N1)
@@ -145,23 +145,23 @@ class StrangerCallTest {
     }
 
     @Test
-    void isRefusedWhereTheAnswerWouldBeTooLong() throws Exception {
+    void isRejectedWhereTheAnswerWouldBeTooLong() throws Exception {
         PeerTransport member = member(Fixture.LIMITS);
         Future<byte[]> call = ask("all of it?");
-        Recorder.await(heard).answer().accept(new byte[StrangerListener.MAX_ANSWER_BYTES + 1]);
+        Recorder.await(heard).answer().accept(new byte[StrangerListener.MAX_RESPONSE_BYTES + 1]);
         StrangerCall.Failure failure = failureOf(call);
-        assertThat(failure.refusal()).isEqualTo(RefusalReason.NO_ANSWER);
+        assertThat(failure.rejection()).isEqualTo(RefusalReason.NO_ANSWER);
         assertThat(failure).hasMessageContaining("8388609 bytes, but at most 8388608 are allowed");
         assertThat(refusals(member, RefusalReason.NO_ANSWER)).isEqualTo(1);
     }
 
     @Test
-    void isRefusedWhenNoAnswerComesInTimeAndALaterOneIsThrownAway() throws Exception {
+    void isRejectedWhenNoAnswerComesInTimeAndALaterOneIsThrownAway() throws Exception {
         PeerTransport member = member(answeringWithin(Duration.ofMillis(1)));
         Future<byte[]> call = ask("anybody?");
-        assertThat(failureOf(call).refusal()).isEqualTo(RefusalReason.NO_ANSWER);
+        assertThat(failureOf(call).rejection()).isEqualTo(RefusalReason.NO_ANSWER);
         Recorder.await(heard).answer().accept(new byte[1]);
-        assertThat(failureOf(ask("again?")).refusal()).isEqualTo(RefusalReason.NO_ANSWER);
+        assertThat(failureOf(ask("again?")).rejection()).isEqualTo(RefusalReason.NO_ANSWER);
         assertThat(refusals(member, RefusalReason.NO_ANSWER)).isEqualTo(2);
     }
 
@@ -181,10 +181,10 @@ class StrangerCallTest {
         member(Fixture.LIMITS);
         try (RawPeer stranger = RawPeer.withLittleRoom(fixture.address(N1))) {
             stranger.write(StrangerFrame.ask("which?".getBytes(UTF_8)).getBytes());
-            Heard question = Recorder.await(heard);
-            byte[] first = new byte[StrangerListener.MAX_ANSWER_BYTES];
-            question.answer().accept(first);
-            question.answer().accept("second".getBytes(UTF_8));
+            Heard request = Recorder.await(heard);
+            byte[] first = new byte[StrangerListener.MAX_RESPONSE_BYTES];
+            request.answer().accept(first);
+            request.answer().accept("second".getBytes(UTF_8));
             assertThat(stranger.readAll())
                     .isEqualTo(StrangerFrame.answer(ProtocolVersion.CURRENT, first).getBytes());
         }
@@ -206,15 +206,14 @@ class StrangerCallTest {
     void answersSoManyAtOnceAndNoMore() throws Exception {
         PeerTransport member = member(Fixture.LIMITS);
         List<Future<byte[]>> calls = new ArrayList<>();
-        List<Heard> questions = new ArrayList<>();
+        List<Heard> requests = new ArrayList<>();
         for (int i = 0; i < OpenQuestions.MOST; i++) {
             calls.add(ask("question " + i));
-            questions.add(Recorder.await(heard));
+            requests.add(Recorder.await(heard));
         }
-        assertThat(failureOf(ask("one more")).refusal()).isEqualTo(RefusalReason.OVERLOADED);
+        assertThat(failureOf(ask("one more")).rejection()).isEqualTo(RefusalReason.OVERLOADED);
         assertThat(refusals(member, RefusalReason.OVERLOADED)).isEqualTo(1);
-        questions.forEach(
-                question -> question.answer().accept(question.question().getBytes(UTF_8)));
+        requests.forEach(request -> request.answer().accept(request.request().getBytes(UTF_8)));
         for (int i = 0; i < calls.size(); i++) {
             assertThat(Fixture.await(calls.get(i))).asString(UTF_8).isEqualTo("question " + i);
         }
@@ -243,7 +242,7 @@ class StrangerCallTest {
         PeerTransport member = member(answeringWithin(Duration.ofMillis(200)));
         try (RawPeer deaf = RawPeer.withLittleRoom(fixture.address(N1))) {
             deaf.write(StrangerFrame.ask(new byte[1]).getBytes());
-            Recorder.await(heard).answer().accept(new byte[StrangerListener.MAX_ANSWER_BYTES]);
+            Recorder.await(heard).answer().accept(new byte[StrangerListener.MAX_RESPONSE_BYTES]);
             Fixture.until(() -> refusals(member, RefusalReason.NO_ANSWER) == 1);
             assertThat(deaf.isClosedByPeer()).isTrue();
         }
@@ -276,7 +275,7 @@ class StrangerCallTest {
                 member.write(HexFormat.of().parseHex(hex));
             }
             StrangerCall.Failure failure = failureOf(call);
-            assertThat(failure.refusal()).isNull();
+            assertThat(failure.rejection()).isNull();
             return failure;
         }
     }

@@ -11,14 +11,14 @@ import java.util.List;
  * the module.
  *
  * <p>Where they differ it shows how, and the one command that takes the text for right and writes
- * the file anew, to be reviewed as any other change.
+ * the file again, to be reviewed as any other change.
  */
 public final class Golden {
 
     /** Names the system property that makes a test write its files instead of comparing them. */
     public static final String REWRITE = "golden.rewrite";
 
-    /** Tests run in their module's folder. */
+    /** Tests run in their module's directory. */
     private static final Path MODULE = Path.of("").toAbsolutePath().getFileName();
 
     private static final Path RESOURCES = Path.of("src", "test", "resources");

@@ -10,7 +10,7 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
 /**
- * Feeds a parser damaged copies of sound inputs. It may take each or refuse it in its own way, and
+ * Feeds a parser damaged copies of sound inputs. It may take each or reject it in its own way, and
  * must do nothing else. {@code -Dfuzz.inputs} says how many; a failure names its seed, as that of
  * any {@link Property} does.
  */
@@ -26,7 +26,7 @@ public final class Fuzz {
         void parse(T input) throws Exception;
     }
 
-    /** The sound inputs must pass, and the others may throw one of the refusals. */
+    /** The sound inputs must pass, and the others may throw one of the rejections. */
     public static void bytes(Gen<byte[]> sound, Parser<byte[]> parser, Class<?>... refusals) {
         Property.forAll(20, sound, parser::parse);
         Gen<String> damaged =
@@ -38,7 +38,7 @@ public final class Fuzz {
                     try {
                         parser.parse(HexFormat.of().parseHex(hex));
                     } catch (Exception e) {
-                        if (Stream.of(refusals).noneMatch(refusal -> refusal.isInstance(e))) {
+                        if (Stream.of(refusals).noneMatch(rejection -> rejection.isInstance(e))) {
                             throw e;
                         }
                     }

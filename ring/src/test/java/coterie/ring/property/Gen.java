@@ -39,19 +39,19 @@ public interface Gen<T> {
     }
 
     /** Arrays of any bytes. */
-    static Gen<byte[]> bytes(int leastLength, int greatestLength) {
+    static Gen<byte[]> bytes(int minLength, int greatestLength) {
         return random -> {
-            byte[] bytes = new byte[ints(leastLength, greatestLength).from(random)];
+            byte[] bytes = new byte[ints(minLength, greatestLength).from(random)];
             random.nextBytes(bytes);
             return bytes;
         };
     }
 
     /** Texts of the characters of an alphabet. */
-    static Gen<String> texts(String alphabet, int leastLength, int greatestLength) {
+    static Gen<String> texts(String alphabet, int minLength, int greatestLength) {
         return random -> {
             StringBuilder text = new StringBuilder();
-            for (int left = ints(leastLength, greatestLength).from(random); left > 0; left--) {
+            for (int left = ints(minLength, greatestLength).from(random); left > 0; left--) {
                 text.append(alphabet.charAt(random.nextInt(alphabet.length())));
             }
             return text.toString();
@@ -64,10 +64,10 @@ public interface Gen<T> {
     }
 
     /** Lists of what the generator makes. */
-    static <T> Gen<List<T>> lists(Gen<T> elements, int leastSize, int greatestSize) {
+    static <T> Gen<List<T>> lists(Gen<T> elements, int minSize, int greatestSize) {
         return random -> {
             List<T> list = new ArrayList<>();
-            for (int left = ints(leastSize, greatestSize).from(random.split()); left > 0; left--) {
+            for (int left = ints(minSize, greatestSize).from(random.split()); left > 0; left--) {
                 list.add(elements.from(random.split()));
             }
             return List.copyOf(list);

@@ -38,7 +38,9 @@ public record Agenda(Seat seat, Journal journal, Followers followers) {
         if (entry == null) {
             entry = admission(turn);
         }
-        if (entry == null && !journal.voters().isFounding() && inFlight.size() < MAX_IN_FLIGHT) {
+        if (entry == null
+                && !journal.voters().isBootstrapping()
+                && inFlight.size() < MAX_IN_FLIGHT) {
             entry =
                     seat.proposals()
                             .next(one ->
@@ -64,7 +66,7 @@ public record Agenda(Seat seat, Journal journal, Followers followers) {
         Voters voters = journal.voters();
         Voters admitted = voters;
         boolean waits =
-                voters.isFounding()
+                voters.isBootstrapping()
                         && turn.nowNanos() - followers.electedNanos()
                                 < seat.settings().retryNanos();
         for (NodeId node : voters.nodes()) {
@@ -75,7 +77,7 @@ public record Agenda(Seat seat, Journal journal, Followers followers) {
             long known =
                     signature != null
                             ? signature.incarnation()
-                            : voters.isFounding()
+                            : voters.isBootstrapping()
                                     ? seat.enrolment().onlyIncarnationOf(node)
                                     : Voters.UNKNOWN;
             if (known != Voters.UNKNOWN && known != voters.incarnationOf(node)) {

@@ -13,26 +13,26 @@ import java.util.TreeSet;
  */
 public final class Canvass {
     private final Voters voters;
-    private final LogMessage question;
+    private final LogMessage request;
     private final SortedSet<NodeId> missing;
     private long askedNanos;
 
-    public Canvass(Voters voters, LogMessage question, Turn turn) {
+    public Canvass(Voters voters, LogMessage request, Turn turn) {
         this.voters = voters;
-        this.question = question;
+        this.request = request;
         this.missing = new TreeSet<>(voters.nodes());
         askedNanos = turn.nowNanos();
-        turn.send(missing, question);
+        turn.send(missing, request);
     }
 
-    public LogMessage question() {
-        return question;
+    public LogMessage request() {
+        return request;
     }
 
     public void askAgainAfter(long nanos, Turn turn) {
         if (turn.nowNanos() - askedNanos >= nanos) {
             askedNanos = turn.nowNanos();
-            turn.send(missing, question);
+            turn.send(missing, request);
         }
     }
 

@@ -80,7 +80,7 @@ public final class Progress {
 
     /**
      * Goes back after a gap, and returns whether it has: all that was sent behind one gap is
-     * refused, and counts once.
+     * rejected, and counts once.
      */
     public boolean rewind(Stamp to, long sentNanos, Turn turn) {
         if (sentNanos - rewoundNanos < 0) {

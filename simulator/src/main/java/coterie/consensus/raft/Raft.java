@@ -98,7 +98,7 @@ public final class Raft implements Voter {
     private void count(NodeId from, Vote vote, Turn turn) {
         boolean isWon =
                 canvass != null
-                        && canvass.question() instanceof RequestVote asked
+                        && canvass.request() instanceof RequestVote asked
                         && asked.term() == vote.term()
                         && asked.isPre() == vote.isPre()
                         && canvass.isWonBy(from, vote.signature());

@@ -37,7 +37,7 @@ final class BasicPaxos {
     }
 
     /**
-     * @param backOffMillis the longest that a proposer waits after a refusal
+     * @param backOffMillis the longest that a proposer waits after a rejection
      */
     BasicPaxos(Stage stage, int backOffMillis, Fault fault) {
         this.stage = stage;
@@ -93,7 +93,7 @@ final class BasicPaxos {
             promised.clear();
             acceptors.forEach(to ->
                     stage.send(name, to.name, "Prepare " + tried, () -> to.prepare(this, tried)));
-            stage.after(TIMEOUT_MILLIS, name, () -> refused(tried, tried));
+            stage.after(TIMEOUT_MILLIS, name, () -> rejected(tried, tried));
         }
 
         /**
@@ -119,7 +119,7 @@ final class BasicPaxos {
             }
         }
 
-        void refused(Ballot tried, Ballot higher) {
+        void rejected(Ballot tried, Ballot higher) {
             if (tried.equals(ballot) && !isDone) {
                 ballot = Ballot.NONE;
                 int pause = stage.random().nextInt(backOffMillis + 1);
@@ -162,7 +162,7 @@ final class BasicPaxos {
                         name,
                         from.name,
                         "Refuse " + ballot + ", promised " + before,
-                        () -> from.refused(ballot, before));
+                        () -> from.rejected(ballot, before));
                 return false;
             }
             promised = ballot;

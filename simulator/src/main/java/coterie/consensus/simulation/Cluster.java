@@ -24,7 +24,7 @@ final class Cluster {
     final VirtualTime time;
     final LogSettings settings;
     final Fault fault;
-    final Snapshot founding;
+    final Snapshot initial;
     final List<NodeId> members;
     private final Map<NodeId, Host> hosts = new LinkedHashMap<>();
 
@@ -36,7 +36,7 @@ final class Cluster {
     Cluster(
             LogProtocol protocol,
             VirtualTime time,
-            int founders,
+            int initialMembers,
             int joiners,
             LogSettings settings,
             Fault fault,
@@ -52,14 +52,15 @@ final class Cluster {
         this.dropped =
                 message -> fault == Fault.LOSES_PREPARE && message instanceof PaxosMessage.Prepare;
         members =
-                IntStream.rangeClosed(1, founders + joiners)
+                IntStream.rangeClosed(1, initialMembers + joiners)
                         .mapToObj(i -> new NodeId("n" + i))
                         .toList();
-        founding =
-                Snapshot.founding(Voters.founding(members.subList(0, founders)), Ledger.founding());
+        initial =
+                Snapshot.initial(
+                        Voters.initial(members.subList(0, initialMembers)), Ledger.initial());
         for (NodeId member : members) {
-            boolean founder = founding.voters().contains(member);
-            hosts.put(member, new Host(member, founder, this, random.split(), witness));
+            boolean initialMember = initial.voters().contains(member);
+            hosts.put(member, new Host(member, initialMember, this, random.split(), witness));
         }
     }
 

@@ -11,7 +11,7 @@ import java.util.stream.IntStream;
  */
 public final class Epidemic {
     /** A node stops spreading a rumour after so many peers that knew it already. */
-    private static final int PATIENCE = 2;
+    private static final int TIMEOUT = 2;
 
     private static final long ROUND_MILLIS = 10;
     private static final int NEVER = Integer.MAX_VALUE;
@@ -74,7 +74,7 @@ public final class Epidemic {
     }
 
     private boolean spreads(int node) {
-        return learnedIn[node] < round && inVain[node] < PATIENCE;
+        return learnedIn[node] < round && inVain[node] < TIMEOUT;
     }
 
     /**
@@ -117,7 +117,7 @@ public final class Epidemic {
     }
 
     private void tire(int node) {
-        if (++inVain[node] == PATIENCE) {
+        if (++inVain[node] == TIMEOUT) {
             stage.note(names.get(node), "loses interest");
         }
     }

@@ -27,7 +27,7 @@ final class Host {
     private static final long TICK_NANOS = 75 * Scenario.MILLIS;
 
     private final NodeId self;
-    private final boolean founder;
+    private final boolean initialMember;
     private final Cluster cluster;
     private final SplittableRandom random;
     private final Witness witness;
@@ -42,9 +42,14 @@ final class Host {
     private long syncs;
     private long pausedUntilNanos;
 
-    Host(NodeId self, boolean founder, Cluster cluster, SplittableRandom random, Witness witness) {
+    Host(
+            NodeId self,
+            boolean initialMember,
+            Cluster cluster,
+            SplittableRandom random,
+            Witness witness) {
         this.self = self;
-        this.founder = founder;
+        this.initialMember = initialMember;
         this.cluster = cluster;
         this.random = random;
         this.witness = witness;
@@ -95,7 +100,9 @@ final class Host {
         DurableState state = disk;
         if (state == null) {
             long incarnation = DurableState.newIncarnation(random);
-            state = DurableState.fresh(founder ? cluster.founding : Snapshot.NOTHING, incarnation);
+            state =
+                    DurableState.fresh(
+                            initialMember ? cluster.initial : Snapshot.NOTHING, incarnation);
             state = sabotage.born(state);
         }
         state = sabotage.restarted(state);
@@ -175,7 +182,7 @@ final class Host {
     /** Loses its disk; it must not run. */
     void wipe() {
         witness.happened(self, "loses its disk");
-        disk = disk == null ? null : sabotage.wiped(disk, cluster.founding);
+        disk = disk == null ? null : sabotage.wiped(disk, cluster.initial);
     }
 
     void hear(NodeId from, LogMessage message) {

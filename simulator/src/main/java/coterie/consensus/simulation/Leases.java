@@ -79,7 +79,7 @@ final class Leases {
             return (long) (clockRate * stage.millis());
         }
 
-        /** The lease counts from the question, since the answer may be long on its way. */
+        /** The lease counts from the request, since the answer may be long on its way. */
         void ask() {
             if (!wasGranted) {
                 long asked = clock();

@@ -18,7 +18,7 @@ final class Ledger implements StateMachine {
         this.members = members;
     }
 
-    static Bytes founding() {
+    static Bytes initial() {
         return Bytes.EMPTY;
     }
 

@@ -25,7 +25,7 @@ public final class LogCosts {
     public static final int COMMAND_BYTES = 100;
 
     private static final int DECISIONS = 96;
-    private static final long PATIENCE_NANOS = 60_000 * Scenario.MILLIS;
+    private static final long TIMEOUT_NANOS = 60_000 * Scenario.MILLIS;
 
     private final VirtualTime time = new VirtualTime();
     private final Cluster cluster;
@@ -79,10 +79,10 @@ public final class LogCosts {
                     node ->
                             new Entry.Command(
                                     node.nextId(), Bytes.ofText("c".repeat(COMMAND_BYTES))),
-                    PATIENCE_NANOS);
+                    TIMEOUT_NANOS);
         }
         while (decided < count) {
-            if (time.nanos() - begun > PATIENCE_NANOS) {
+            if (time.nanos() - begun > TIMEOUT_NANOS) {
                 throw new IllegalStateException("nothing is decided");
             }
             time.advance(Scenario.MILLIS);

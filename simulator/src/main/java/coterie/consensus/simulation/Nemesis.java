@@ -116,8 +116,8 @@ final class Nemesis {
      */
     private void wipe(Host host) {
         boolean rested = cluster.time.nanos() - lastWipeNanos > 2 * TIMEOUT_NANOS;
-        boolean onlyFounder = scenario.founders() == 1;
-        if (wipesLeft > 0 && !onlyFounder && rested && isWhole() && voters().size() >= 3) {
+        boolean onlyInitialMember = scenario.initialMembers() == 1;
+        if (wipesLeft > 0 && !onlyInitialMember && rested && isWhole() && voters().size() >= 3) {
             wipesLeft--;
             lastWipeNanos = cluster.time.nanos();
             host.crash();
@@ -129,7 +129,7 @@ final class Nemesis {
     /** Whether every voter's disk is the one that was admitted, or none has been yet. */
     private boolean isWhole() {
         Voters voters = voters();
-        return voters.isFounding()
+        return voters.isBootstrapping()
                 ? lastWipeNanos < 0
                 : voters.nodes().stream()
                         .allMatch(node -> {
@@ -166,7 +166,7 @@ final class Nemesis {
                 after = after.with(member, incarnation);
             }
         }
-        boolean enough = after.size() == size && size >= Math.min(3, scenario.founders());
+        boolean enough = after.size() == size && size >= Math.min(3, scenario.initialMembers());
         return enough && !after.equals(before)
                 ? new Entry.ChangeVoters(node.nextId(), before, after)
                 : null;

@@ -52,9 +52,9 @@ record RaftSabotage(Fault fault) {
     }
 
     /** What a server says in place of the answer that it has given, or null. */
-    @Nullable LogMessage consent(RaftMessage question, List<LogMessage> said, Signature signature) {
+    @Nullable LogMessage consent(RaftMessage request, List<LogMessage> said, Signature signature) {
         boolean isStale = said.stream().anyMatch(StaleTerm.class::isInstance);
-        return switch (question) {
+        return switch (request) {
             case RequestVote m when fault == Fault.RAFT_VOTES_TWICE && !m.isPre() && !isStale ->
                     new Vote(m.generation(), m.term(), false, signature);
             case AppendEntries m when fault == Fault.RAFT_FOLLOWS_OLD_TERM && isStale ->

@@ -80,9 +80,9 @@ final class Sabotage {
     }
 
     /** What is left of a disk that was lost. */
-    @Nullable DurableState wiped(DurableState lost, Snapshot founding) {
+    @Nullable DurableState wiped(DurableState lost, Snapshot initial) {
         return fault == Fault.VOTES_WHEN_WIPED
-                ? enrolled(DurableState.fresh(founding, lost.incarnation()))
+                ? enrolled(DurableState.fresh(initial, lost.incarnation()))
                 : null;
     }
 
@@ -124,15 +124,15 @@ final class Sabotage {
                 : message;
     }
 
-    /** What follows from a question in place of a refusal. */
-    Effects answering(LogMessage question, NodeId asker, long incarnation, Effects effects) {
+    /** What follows from a request in place of a rejection. */
+    Effects answering(LogMessage request, NodeId asker, long incarnation, Effects effects) {
         if (fault == Fault.NONE) {
             return effects;
         }
         List<LogMessage> said = effects.then().sends().stream().map(Effects.Send::message).toList();
         Signature signature = new Signature(incarnation, true);
         LogMessage consent =
-                switch (question) {
+                switch (request) {
                     case Accept accept when fault == Fault.ACCEPTS_BELOW_PROMISE ->
                             new Accepted(
                                     accept.generation(),

@@ -7,7 +7,7 @@ import java.util.SplittableRandom;
  * The parameters of one consensus run.
  *
  * @param seed the seed of all random choices
- * @param founders the number of initial members
+ * @param initialMembers the number of initial members
  * @param joiners the number of nodes that join later
  * @param loss the share of messages that are lost
  * @param slowestNanos the maximum message delay; messages can be reordered
@@ -19,7 +19,7 @@ import java.util.SplittableRandom;
 record Scenario(
         LogProtocol protocol,
         long seed,
-        int founders,
+        int initialMembers,
         int joiners,
         double loss,
         long slowestNanos,

@@ -94,8 +94,8 @@ final class Shorthand {
         };
     }
 
-    private static String at(PaxosMessage.Question question) {
-        return question.ballot() + " slot " + question.slot();
+    private static String at(PaxosMessage.Question request) {
+        return request.ballot() + " slot " + request.slot();
     }
 
     private static String at(PaxosMessage.Answer answer) {
@@ -113,8 +113,8 @@ final class Shorthand {
             case Persist.Chosen(var slot, var entry) -> "chosen slot " + slot + " " + of(entry);
             case Persist.Snapshotted(var snapshot, var keptFrom) ->
                     "snapshot of slot " + snapshot.slot() + ", entries from " + keptFrom;
-            case Persist.Noted(var founder, var incarnation) ->
-                    "noted " + founder + " as " + incarnationOf(incarnation);
+            case Persist.Noted(var initialMember, var incarnation) ->
+                    "noted " + initialMember + " as " + incarnationOf(incarnation);
             case Persist.Enrolled() -> "enrolled";
         };
     }
@@ -131,7 +131,7 @@ final class Shorthand {
             case Notice.LeadershipConfirmed confirmed -> "surely leads in " + confirmed.term();
             case ProposalOutcome.Decided decided -> "its proposal stands in slot " + decided.slot();
             case ProposalOutcome.Ineffective _ -> "its proposal has no effect";
-            case ProposalOutcome.Refused refused -> "its proposal is refused: " + refused.cause();
+            case ProposalOutcome.Refused rejected -> "its proposal is refused: " + rejected.cause();
             case ProposalOutcome.Unknown _ -> "its proposal may or may not have an effect";
         };
     }

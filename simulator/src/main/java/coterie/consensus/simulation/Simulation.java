@@ -41,7 +41,7 @@ final class Simulation {
                 new Cluster(
                         scenario.protocol(),
                         time,
-                        scenario.founders(),
+                        scenario.initialMembers(),
                         scenario.joiners(),
                         Scenario.SETTINGS,
                         scenario.fault(),

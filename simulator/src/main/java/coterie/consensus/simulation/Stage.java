@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /** Runs named processes on the simulator's clock and network, for protocols that keep no log. */
 final class Stage {
     /** A run of a thousand nodes is counted, and not told. */
-    private static final int MOST_STEPS = 1_000;
+    private static final int MAX_STEPS = 1_000;
 
     private final VirtualTime time = new VirtualTime();
     private final Network network;
@@ -77,7 +77,7 @@ final class Stage {
     }
 
     private void step(String from, @Nullable String to, boolean lost, String text) {
-        if (steps.size() < MOST_STEPS) {
+        if (steps.size() < MAX_STEPS) {
             steps.add(Play.Step.at(time.nanos(), from, to, lost, text));
         }
     }

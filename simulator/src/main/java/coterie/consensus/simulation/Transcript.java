@@ -41,12 +41,12 @@ final class Transcript implements Witness {
      * Founders of whom n1 leads, since it was there first, and others that have yet to be made
      * voters.
      */
-    Transcript(LogProtocol protocol, int founders, int joiners, long seed, Fault fault) {
+    Transcript(LogProtocol protocol, int initialMembers, int joiners, long seed, Fault fault) {
         cluster =
                 new Cluster(
                         protocol,
                         time,
-                        founders,
+                        initialMembers,
                         joiners,
                         Scenario.SETTINGS,
                         fault,
@@ -189,9 +189,9 @@ final class Transcript implements Witness {
         }
         hidden.remove(from + " " + to);
         // A heartbeat that has found a gap is shown after all.
-        Runnable question = hidden.remove(to + " " + from);
-        if (question != null && HistoryShorthand.tellsOfGap(message)) {
-            question.run();
+        Runnable request = hidden.remove(to + " " + from);
+        if (request != null && HistoryShorthand.tellsOfGap(message)) {
+            request.run();
         }
         steps.add(step);
     }

@@ -56,11 +56,11 @@ record ZabSabotage(Fault fault) {
     }
 
     /** What a process says in place of the answer that it has given, or null. */
-    @Nullable LogMessage consent(ZabMessage question, List<LogMessage> said, Signature signature) {
+    @Nullable LogMessage consent(ZabMessage request, List<LogMessage> said, Signature signature) {
         boolean obeys =
                 fault == Fault.ZAB_FOLLOWS_OLD_EPOCH
                         && said.stream().anyMatch(StaleEpoch.class::isInstance);
-        return switch (question) {
+        return switch (request) {
             case Proposal m when obeys ->
                     new Ack(m.generation(), m.epoch(), m.item().stamp(), signature, m.sentNanos());
             case Ping m when obeys ->

@@ -72,7 +72,7 @@ final class Leader {
     }
 
     /**
-     * Appends what waits, and sends each follower what is new to it; the counter begins anew in
+     * Appends what waits, and sends each follower what is new to it; the counter begins again in
      * each epoch.
      */
     void broadcast(Turn turn) {

@@ -85,7 +85,7 @@ public final class Zab implements Voter {
     private void supported(NodeId from, CurrentEpoch support, Turn turn) {
         highestEpoch = Math.max(highestEpoch, support.acceptedEpoch());
         if (canvass != null
-                && canvass.question() instanceof Looking
+                && canvass.request() instanceof Looking
                 && canvass.isWonBy(from, support.signature())) {
             long epoch = Math.max(highestEpoch, follower.acceptedEpoch()) + 1;
             follower.promise(epoch, seat.self(), turn);
@@ -104,7 +104,7 @@ public final class Zab implements Voter {
         } else if (leader != null) {
             leader.synchronise(from, promise, turn);
         } else if (canvass != null
-                && canvass.question() instanceof NewEpoch
+                && canvass.request() instanceof NewEpoch
                 && promise.isFirst()
                 && !follower.recency().isBehind(promise.recency())) {
             promises.put(from, promise);

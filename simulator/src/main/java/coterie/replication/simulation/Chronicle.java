@@ -62,12 +62,12 @@ final class Chronicle {
     private AgreedState latest;
     private Voters voters;
 
-    Chronicle(Findings findings, AgreedState founding, Voters voters) {
+    Chronicle(Findings findings, AgreedState initial, Voters voters) {
         this.findings = findings;
         this.voters = voters;
-        this.latest = founding;
-        states.put(LogSlot.ZERO, founding);
-        topologies.put(founding.membership().epoch(), founding.membership().topology());
+        this.latest = initial;
+        states.put(LogSlot.ZERO, initial);
+        topologies.put(initial.membership().epoch(), initial.membership().topology());
     }
 
     /** A node's disk has this. */

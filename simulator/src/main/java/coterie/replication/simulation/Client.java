@@ -81,10 +81,10 @@ final class Client {
         } else {
             list(process, key, turn);
         }
-        // A client whose process dies, or who has no patience, goes on by itself.
-        long patience =
+        // A client whose process dies, or who has no timeout, goes on by itself.
+        long maxWait =
                 random.nextDouble() < IMPATIENT ? 5 * Scenario.MILLIS : 8_000 * Scenario.MILLIS;
-        cluster.schedule().after(patience, name + " gives up", turn::end);
+        cluster.schedule().after(maxWait, name + " gives up", turn::end);
         process.onDeath(turn::end);
     }
 
@@ -128,7 +128,7 @@ final class Client {
         Ask ask = ask();
         CausalContext seen = random.nextInt(4) == 0 ? null : context(key);
         Value value =
-                random.nextInt(cluster.scenario().isPatient() ? 2 : 7) == 0
+                random.nextInt(cluster.scenario().waitsInOrder() ? 2 : 7) == 0
                         ? Tombstone.TOMBSTONE
                         : Values.named(name + "-" + written++, valueBytes());
         long timeout = timeoutNanos();
@@ -183,7 +183,7 @@ final class Client {
     }
 
     private Ask ask() {
-        Ask ask = Ask.draw(random, cluster.mostCopies());
+        Ask ask = Ask.draw(random, cluster.maxCopies());
         return cluster.scenario().turnover().settings() ? ask.spelledOut() : ask;
     }
 

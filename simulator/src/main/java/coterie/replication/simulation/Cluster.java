@@ -36,7 +36,7 @@ import java.util.function.Consumer;
  */
 final class Cluster {
 
-    private static final int MOST_COPIES = 3;
+    private static final int MAX_COPIES = 3;
 
     private final Scenario scenario;
     private final Schedule schedule;
@@ -79,15 +79,15 @@ final class Cluster {
         for (int i = 0; i < nodes.size(); i++) {
             addMachine(nodes.get(i), scenario.shards().get(i), random.split());
         }
-        AgreedState founding = AgreedState.founding(scenario.ring(), addresses(nodes));
+        AgreedState initial = AgreedState.initial(scenario.ring(), addresses(nodes));
         if (scenario.turnover().agreed()) {
             long lease = scenario.turnover().leaseNanos();
-            founding = founding.with(new AgreedLease(lease, lease));
+            initial = initial.with(new AgreedLease(lease, lease));
         }
         int voters = scenario.turnover().voters();
-        Snapshot first = Founding.snapshot(founding, voters);
+        Snapshot first = Founding.snapshot(initial, voters);
         this.logs = new SimulatedLogs(scenario.turnover().log());
-        this.chronicle = new Chronicle(findings, founding, first.voters());
+        this.chronicle = new Chronicle(findings, initial, first.voters());
         if (scenario.turnover().agreed()) {
             for (NodeId node : nodes) {
                 machine(node).keepAgreement(logs.disk(first, random));
@@ -196,7 +196,7 @@ final class Cluster {
     }
 
     /** How many members hold partitions, by each of the rings in force. */
-    int leastReplicas() {
+    int minReplicas() {
         Topology topology = topology();
         int least = topology.reads().claimingMembers();
         Ring also = topology.also();
@@ -207,9 +207,9 @@ final class Cluster {
      * How many copies clients ask for at most: where members come and go not all that there are, so
      * that not everybody holds everything.
      */
-    int mostCopies() {
-        int all = leastReplicas();
-        return scenario.turnover().agreed() ? Math.min(MOST_COPIES, all) : all;
+    int maxCopies() {
+        int all = minReplicas();
+        return scenario.turnover().agreed() ? Math.min(MAX_COPIES, all) : all;
     }
 
     /** The rings that requests go by, as far as the cluster has agreed. */

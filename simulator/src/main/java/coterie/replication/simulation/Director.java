@@ -239,7 +239,7 @@ final class Director {
     /** Who leads, as the nodes that run see it; the first one where nobody does. */
     Machine leader() {
         for (NodeProcess process : cluster.processes()) {
-            NodeId leader = process.node().agreement().leader();
+            NodeId leader = process.node().metadataLog().leader();
             if (leader != null && cluster.machine(leader).process() != null) {
                 return cluster.machine(leader);
             }

@@ -23,7 +23,7 @@ final class Doorkeeper {
     /** The machine asks again and again until it is let in, or is out of use. */
     void awaits(Machine machine) {
         letIn(machine);
-        if (machine.agreement() == null && !machine.isRetired()) {
+        if (machine.metadataLog() == null && !machine.isRetired()) {
             cluster.schedule()
                     .after(POLL_NANOS, machine.id() + " asks to be let in", machine::start);
         }
@@ -36,16 +36,16 @@ final class Doorkeeper {
                 machine.retire();
                 return;
             }
-            SimulatedAgreement part = process.agreement();
+            SimulatedAgreement part = process.metadataLog();
             if (part != null && part.admits(machine.id())) {
-                process.run(() -> begin(machine, part.agreement().snapshot()));
+                process.run(() -> begin(machine, part.metadataLog().snapshot()));
                 return;
             }
         }
     }
 
     private void begin(Machine machine, Snapshot log) {
-        if (machine.agreement() == null) {
+        if (machine.metadataLog() == null) {
             cluster.chronicle().beginsAnew(machine.id());
             machine.keepAgreement(cluster.logs().disk(log, random));
             machine.comeBack();

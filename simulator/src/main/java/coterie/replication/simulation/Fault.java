@@ -9,7 +9,7 @@ public enum Fault {
     NONE,
     /** A shard that crashed goes on under its old incarnation. */
     KEEPS_INCARNATION,
-    /** A record that was lost and made anew goes on under its old birth. */
+    /** A record that was lost and made again goes on under its old birth. */
     KEEPS_BIRTH,
     /** A strict read's write-back is not sent, yet counts as stored. */
     DROPS_WRITE_BACK,

@@ -46,7 +46,7 @@ final class Healing {
 
     private static final long PAUSE_NANOS = 500 * Scenario.MILLIS;
     private static final long TIMEOUT_NANOS = 5_000 * Scenario.MILLIS;
-    private static final int MOST_ATTEMPTS = 30;
+    private static final int MAX_ATTEMPTS = 30;
 
     private final Cluster cluster;
     private final SplittableRandom random;
@@ -78,7 +78,9 @@ final class Healing {
                         () -> awaitRing(cluster.schedule().now() + CHANGES_END_NANOS));
     }
 
-    /** The change of the ring that is under way must end, and what is to be dropped be dropped. */
+    /**
+     * The change of the ring that is in progress must end, and what is to be dropped be dropped.
+     */
     private void awaitRing(long untilNanos) {
         Membership now = cluster.chronicle().latest().membership();
         boolean ended = !cluster.isChanging() && now.dropping().isEmpty();
@@ -118,7 +120,7 @@ final class Healing {
 
     /** Trouble breaks off most proofs that something may be forgotten, so they get a calm time. */
     private void linger() {
-        if (cluster.scenario().isPatient()) {
+        if (cluster.scenario().waitsInOrder()) {
             cluster.schedule().after(FORGETTING_NANOS, "lingered", this::lose);
         } else {
             lose();
@@ -156,7 +158,7 @@ final class Healing {
         } else {
             for (NodeProcess process : cluster.processes()) {
                 for (ClientRequest request : process.unanswered()) {
-                    // A plot may have requests under way whose time is not up.
+                    // A plot may have requests in progress whose time is not up.
                     cluster.findings()
                             .require(
                                     !request.isLate(),
@@ -176,7 +178,7 @@ final class Healing {
             return;
         }
         NodeProcess process = processes.get(attempt % processes.size());
-        Ask everybody = Ask.everybody(cluster.leastReplicas());
+        Ask everybody = Ask.everybody(cluster.minReplicas());
         Judge.Reading reading =
                 judge.reading(process, key, everybody, null, TIMEOUT_NANOS, "the healer");
         GetRequest request =
@@ -204,7 +206,7 @@ final class Healing {
 
     private void compare(Key key, boolean served, int attempt) {
         Siblings common = served ? common(key) : null;
-        if (common == null && attempt < MOST_ATTEMPTS) {
+        if (common == null && attempt < MAX_ATTEMPTS) {
             read(key, attempt + 1);
             return;
         }
@@ -234,7 +236,7 @@ final class Healing {
 
     private List<Held> all(Key key) {
         List<Held> all = new ArrayList<>();
-        for (NodeId node : cluster.primaries(key, cluster.leastReplicas())) {
+        for (NodeId node : cluster.primaries(key, cluster.minReplicas())) {
             all.add(cluster.machine(node).durably(key));
         }
         return all;

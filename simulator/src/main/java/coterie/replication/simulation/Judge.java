@@ -171,11 +171,11 @@ final class Judge {
                 case WriteOutcome.Written written -> {
                     return acknowledged(written.context(), written.evidence());
                 }
-                case WriteOutcome.Refused refused -> {
+                case WriteOutcome.Refused rejected -> {
                     findings.require(
-                            !(refused.reason() instanceof Change.UnknownDots),
+                            !(rejected.reason() instanceof Change.UnknownDots),
                             Rule.DOTS_ARE_UNIQUE,
-                            "'" + request + "' was refused: " + refused.reason());
+                            "'" + request + "' was refused: " + rejected.reason());
                     nothingDone(outcome);
                 }
                 case Failure.QuorumNotMet notMet -> {

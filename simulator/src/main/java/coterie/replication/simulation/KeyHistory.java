@@ -239,7 +239,7 @@ final class KeyHistory {
     }
 
     /**
-     * What a replica has forgotten of its context was superseded for good. A write that it
+     * What a replica has forgotten of its context was superseded permanently. A write that it
      * coordinates then does not tell of that, and one that has not forgotten it yet covers more.
      */
     private void requireWithin(CausalContext context, BitSet known, String holder) {

@@ -33,7 +33,7 @@ final class Machine {
     private static final long LITTLE_BYTES = 16_000;
 
     /** One of so many scans finds the shard too busy. */
-    private static final int REFUSED_READS = 200;
+    private static final int REJECTED_READS = 200;
 
     private final Cluster cluster;
     private final NodeId id;
@@ -42,7 +42,7 @@ final class Machine {
     private final SplittableRandom random;
     private final Clock clock;
     private final Map<TreeQuery, TreeView> trees = new HashMap<>();
-    private @Nullable StateDisk agreement;
+    private @Nullable StateDisk metadataLog;
     private StateDisk lives = new StateDisk(Lives.NONE.encode());
     private @Nullable NodeProcess process;
     private boolean retired;
@@ -70,7 +70,7 @@ final class Machine {
 
     /** Its processes keep here from now on what they agree on. */
     void keepAgreement(StateDisk disk) {
-        agreement = disk;
+        metadataLog = disk;
     }
 
     /** Starts a process, unless one runs, or the machine is out of use. */
@@ -89,14 +89,14 @@ final class Machine {
 
     /** Whether it knows nothing of what the cluster agrees on, and has to be let in first. */
     private boolean isOutside() {
-        return agreement == null && cluster.scenario().turnover().agreed();
+        return metadataLog == null && cluster.scenario().turnover().agreed();
     }
 
     /** Whether it has an acceptor of that incarnation. */
     boolean mayVoteAs(long incarnation) {
         return !retired
-                && agreement != null
-                && cluster.logs().read(agreement.found()).incarnation() == incarnation;
+                && metadataLog != null
+                && cluster.logs().read(metadataLog.found()).incarnation() == incarnation;
     }
 
     /** Ends the process at once; what its disks had not synced is lost. */
@@ -110,8 +110,8 @@ final class Machine {
             process = null;
             dying.die();
             lives.crash(random);
-            if (agreement != null) {
-                agreement.crash(random);
+            if (metadataLog != null) {
+                metadataLog.crash(random);
             }
         }
     }
@@ -215,7 +215,7 @@ final class Machine {
                                         slownessNanos[shard]
                                                 + cluster.scenario().pace().syncNanos(engineRandom),
                                 fault == Fault.KEEPS_INCARNATION ? always(shard) : engineRandom));
-        opened.refuseReads(() -> engineRandom.nextInt(REFUSED_READS) == 0 && !cluster.isHealing());
+        opened.rejectReads(() -> engineRandom.nextInt(REJECTED_READS) == 0 && !cluster.isHealing());
         return opened;
     }
 
@@ -248,7 +248,7 @@ final class Machine {
         wipedAtNanos = cluster.schedule().now();
         shards.forEach(disks::wipe);
         if (shards.size() == disks.shards()) {
-            agreement = null;
+            metadataLog = null;
             lives = new StateDisk(Lives.NONE.encode());
         }
         sinceAtWipe = storedLives().since();
@@ -386,8 +386,8 @@ final class Machine {
         return process;
     }
 
-    @Nullable StateDisk agreement() {
-        return agreement;
+    @Nullable StateDisk metadataLog() {
+        return metadataLog;
     }
 
     /** What it remembers of its own lives and of other machines'. */
@@ -403,7 +403,7 @@ final class Machine {
         }
     }
 
-    /** The last trees that each question about them was answered with. */
+    /** The last trees that each request about them was answered with. */
     Map<TreeQuery, TreeView> trees() {
         return trees;
     }

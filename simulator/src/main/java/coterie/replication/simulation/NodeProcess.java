@@ -45,7 +45,7 @@ final class NodeProcess {
     private final List<Runnable> mourners = new ArrayList<>();
     private final Sabotage sabotage;
     private final Babble babble;
-    private final @Nullable SimulatedAgreement agreement;
+    private final @Nullable SimulatedAgreement metadataLog;
     private long babblesUntilNanos;
     private boolean alive = true;
 
@@ -70,17 +70,17 @@ final class NodeProcess {
                         cluster.scenario().upkeep().budgetBytes(),
                         new RingSettings(
                                 leaseNanos(), Math.max(3, cluster.scenario().turnover().voters())));
-        this.agreement = agreement(parts.getFirst(), random);
-        SimulatedAgreement part = agreement;
+        this.metadataLog = metadataLog(parts.getFirst(), random);
+        SimulatedAgreement part = metadataLog;
         AgreedState agreed =
-                part == null ? AgreedState.founding(cluster.scenario().ring()) : part.state();
-        Agreement agreeing = part == null ? null : part.agreement();
+                part == null ? AgreedState.initial(cluster.scenario().ring()) : part.state();
+        Agreement agreeing = part == null ? null : part.metadataLog();
         this.node =
                 new Node(machine.id(), agreed, settings, parts, agreeing, memory(random.split()));
     }
 
-    private @Nullable SimulatedAgreement agreement(ShardParts first, SplittableRandom random) {
-        StateDisk disk = machine.agreement();
+    private @Nullable SimulatedAgreement metadataLog(ShardParts first, SplittableRandom random) {
+        StateDisk disk = machine.metadataLog();
         return disk == null
                 ? null
                 : new SimulatedAgreement(
@@ -124,7 +124,7 @@ final class NodeProcess {
 
     /** Takes part in strong keys, as soon as the cluster knows of the machine's disk. */
     void registerDisk() {
-        SimulatedAgreement part = agreement;
+        SimulatedAgreement part = metadataLog;
         if (part != null) {
             run(() -> node.findDisk(part.registration()));
         }
@@ -270,21 +270,21 @@ final class NodeProcess {
         }
     }
 
-    @Nullable SimulatedAgreement agreement() {
-        return agreement;
+    @Nullable SimulatedAgreement metadataLog() {
+        return metadataLog;
     }
 
     /** Whether it has connections with that node, as far as members are concerned. */
     boolean admits(NodeId other) {
-        return agreement == null || agreement.admits(other);
+        return metadataLog == null || metadataLog.admits(other);
     }
 
     /** Whether it knows that the node was a member and is none any more. */
     boolean isFormer(NodeId other) {
-        return agreement != null && agreement.isFormer(other);
+        return metadataLog != null && metadataLog.isFormer(other);
     }
 
-    /** The node is no member any more: all connections with it are closed for good. */
+    /** The node is no member any more: all connections with it are closed permanently. */
     void partFrom(NodeId former) {
         run(() -> node.disconnected(former));
         link(former).lose();

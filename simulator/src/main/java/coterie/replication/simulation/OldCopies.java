@@ -38,7 +38,7 @@ final class OldCopies {
     private byte[] lives = {};
     private long position;
     private Set<NodeId> members = Set.of();
-    private @Nullable StateDisk agreement;
+    private @Nullable StateDisk metadataLog;
     private Map<Key, BitSet> gone = new TreeMap<>();
 
     OldCopies(Cluster cluster, Wipes wipes, SplittableRandom random) {
@@ -61,8 +61,8 @@ final class OldCopies {
         }
         machine.crash();
         machine.putBack(copies, lives);
-        if (agreement != null) {
-            machine.keepAgreement(agreement);
+        if (metadataLog != null) {
+            machine.keepAgreement(metadataLog);
             cluster.chronicle().beginsAnew(machine.id());
         }
         cluster.scenario().keys().forEach(key -> cluster.promises(key).countOnNoQuorum());
@@ -84,7 +84,7 @@ final class OldCopies {
                 cluster.machines().stream()
                         .filter(one -> one != machine && !one.isRetired())
                         .toList();
-        if (machine.isRetired() || agreement == null) {
+        if (machine.isRetired() || metadataLog == null) {
             copied = null;
             return null;
         }
@@ -133,8 +133,8 @@ final class OldCopies {
                     process == null
                             ? decoded(lives).others().keySet()
                             : process.node().agreed().membership().states().keySet();
-            StateDisk agreed = machine.agreement();
-            agreement = agreed == null ? null : new StateDisk(agreed.found());
+            StateDisk agreed = machine.metadataLog();
+            metadataLog = agreed == null ? null : new StateDisk(agreed.found());
             gone = gone();
         }
     }

@@ -19,12 +19,12 @@ import org.jspecify.annotations.Nullable;
 final class Operator {
 
     private static final long POLL_NANOS = 250 * Scenario.MILLIS;
-    private static final long PATIENCE_NANOS = 4_000 * Scenario.MILLIS;
+    private static final long TIMEOUT_NANOS = 4_000 * Scenario.MILLIS;
 
     /** A change that nobody has to wait for is given up after so many attempts. */
-    private static final int MOST_ATTEMPTS = 12;
+    private static final int MAX_ATTEMPTS = 12;
 
-    /** Of so many looks at a change under way one leads to a cancellation. */
+    /** Of so many looks at a change in progress one leads to a cancellation. */
     private static final int SHARE_OF_CANCELS = 80;
 
     /** And one to another wish, which must not be granted. */
@@ -79,7 +79,7 @@ final class Operator {
         left = 0;
     }
 
-    /** Whether no change is wanted any more, and none under way. */
+    /** Whether no change is wanted any more, and none in progress. */
     boolean isDone() {
         return left == 0 && wish == null && isSettled();
     }
@@ -126,9 +126,9 @@ final class Operator {
         admit(mine);
         Membership now = membership();
         boolean isMade = isMade(mine.wanted.change(), now);
-        Undertaking underWay = now.undertaking();
-        if (underWay != null) {
-            if (isInTheWay(underWay, mine)) {
+        Undertaking inProgress = now.undertaking();
+        if (inProgress != null) {
+            if (isInTheWay(inProgress, mine)) {
                 propose(new Command.Cancel(), _ -> {});
             }
             meddle();
@@ -149,15 +149,15 @@ final class Operator {
      * Another change was begun a moment before, which waits for the dead one to make replicas: it
      * can never end but by being cancelled.
      */
-    private static boolean isInTheWay(Undertaking underWay, Wish mine) {
+    private static boolean isInTheWay(Undertaking inProgress, Wish mine) {
         return mine.wanted.isDead()
-                && !underWay.change().equals(mine.wanted.change())
-                && underWay.step() == Undertaking.Step.BEGIN
-                && !underWay.isCancelled();
+                && !inProgress.change().equals(mine.wanted.change())
+                && inProgress.step() == Undertaking.Step.BEGIN
+                && !inProgress.isCancelled();
     }
 
     private boolean isHopeless(Wish mine) {
-        return !mine.asking && !mine.wanted.isDead() && (stopped || mine.attempts >= MOST_ATTEMPTS);
+        return !mine.asking && !mine.wanted.isDead() && (stopped || mine.attempts >= MAX_ATTEMPTS);
     }
 
     private static boolean isMade(RingChange change, Membership now) {
@@ -175,7 +175,7 @@ final class Operator {
     }
 
     private void givenUp(@Nullable Machine newcomer) {
-        if (newcomer != null && newcomer.agreement() == null) {
+        if (newcomer != null && newcomer.metadataLog() == null) {
             unheard.add(newcomer);
         }
     }
@@ -197,7 +197,7 @@ final class Operator {
     /** The newcomer is told, once whom it asked knows it for a member, and starts. */
     private void admit(Wish mine) {
         Machine newcomer = mine.wanted.newcomer();
-        if (newcomer != null && newcomer.agreement() == null) {
+        if (newcomer != null && newcomer.metadataLog() == null) {
             cluster.doorkeeper().letIn(newcomer);
         }
     }
@@ -235,10 +235,10 @@ final class Operator {
                     }
                 };
         process.onDeath(() -> once.accept(new Decision.Unknown()));
-        process.node().propose(command, PATIENCE_NANOS, once);
+        process.node().propose(command, TIMEOUT_NANOS, once);
     }
 
-    /** While a change is under way. */
+    /** While a change is in progress. */
     private void meddle() {
         if (stopped || cluster.scenario().turnover().changes() == 0) {
             return;

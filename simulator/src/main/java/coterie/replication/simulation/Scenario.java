@@ -58,7 +58,7 @@ public record Scenario(
     private static final long TOMBSTONE_MIN_AGE_MILLIS = 15_000;
 
     /** So much less often something happens in a run that takes long. */
-    private static final long PATIENCE = 20;
+    private static final long TIMEOUT = 20;
 
     private static final int STAGED_PARTITIONS = 8;
     private static final int STAGED_KEYS = 16;
@@ -245,7 +245,7 @@ public record Scenario(
                 new Turnover(
                         true,
                         0,
-                        plain.mostMembers(),
+                        plain.maxMembers(),
                         plain.pauseNanos(),
                         plain.voters(),
                         plain.leaseNanos(),
@@ -332,10 +332,10 @@ public record Scenario(
         return random.nextInt(8) == 0
                 ? Troubles.NONE
                 : new Troubles(
-                        random.nextLong(50, 1_500) * (patient ? PATIENCE : 1) * MILLIS,
+                        random.nextLong(50, 1_500) * (patient ? TIMEOUT : 1) * MILLIS,
                         random.nextBoolean()
                                 ? 0
-                                : random.nextLong(20, 1_000) * (patient ? PATIENCE : 1) * MILLIS,
+                                : random.nextLong(20, 1_000) * (patient ? TIMEOUT : 1) * MILLIS,
                         random.nextInt(3) > 0 ? 0 : random.nextLong(200, 5_000) * MILLIS,
                         rarely(random, 0.05),
                         (random.nextInt(4) > 0 ? 3_000 : 20_000) * MILLIS);
@@ -349,7 +349,7 @@ public record Scenario(
     private static Ring ring(int members, int partitions, @Nullable SplittableRandom random) {
         int zones = random == null || random.nextBoolean() ? 1 : random.nextInt(2, 4);
         int heaviest = random == null || random.nextBoolean() ? 1 : 4;
-        return Ring.founding(
+        return Ring.initial(
                 IntStream.rangeClosed(1, members)
                         .mapToObj(number -> {
                             int weight =
@@ -376,7 +376,7 @@ public record Scenario(
     }
 
     /** Whether clients take long, so that deletions are forgotten and hints grow old meanwhile. */
-    boolean isPatient() {
+    boolean waitsInOrder() {
         return thinkNanos > 1_000 * MILLIS;
     }
 

@@ -20,7 +20,7 @@ final class SimulatedAgreement implements AgreementListener {
 
     private final Cluster cluster;
     private final NodeProcess process;
-    private final Agreement agreement;
+    private final Agreement metadataLog;
     private final DiskRegistration registration;
     private AgreedState state;
 
@@ -39,7 +39,7 @@ final class SimulatedAgreement implements AgreementListener {
         // A crash may have left a save on the disk that was never reported as durable.
         DurableState found = cluster.logs().read(disk.found());
         cluster.chronicle().saved(process.self(), found);
-        this.agreement =
+        this.metadataLog =
                 new Agreement(
                         cluster.logs(),
                         process.self(),
@@ -47,18 +47,18 @@ final class SimulatedAgreement implements AgreementListener {
                         (state, durable) -> save(store, state, durable),
                         environment,
                         this);
-        this.state = Objects.requireNonNull(agreement.state());
+        this.state = Objects.requireNonNull(metadataLog.state());
         this.registration =
                 new DiskRegistration(
                         process.self(),
-                        agreement,
+                        metadataLog,
                         environment,
                         cluster.scenario().seed() % 4 == 0 ? 5 : 3,
                         () -> true);
     }
 
-    Agreement agreement() {
-        return agreement;
+    Agreement metadataLog() {
+        return metadataLog;
     }
 
     /** Has the cluster agree on which disk the machine has. */

@@ -20,10 +20,10 @@ import java.util.function.Consumer;
 public final class Simulation {
 
     /** After which a run counts as one that never comes to rest, if its ring does not change. */
-    private static final long MOST_EVENTS = 3_000_000;
+    private static final long MAX_EVENTS = 3_000_000;
 
     /** So many more for each change of the ring: twice what some take. */
-    private static final long MOST_EVENTS_A_CHANGE = 120_000;
+    private static final long MAX_EVENTS_A_CHANGE = 120_000;
 
     /** A node is ready after so long at the most, though it be unsure of what it knows. */
     private static final long READY_NANOS = 5_000 * Scenario.MILLIS;
@@ -156,7 +156,7 @@ public final class Simulation {
     }
 
     private void runWhile(BooleanSupplier condition) {
-        long most = MOST_EVENTS + changes() * MOST_EVENTS_A_CHANGE;
+        long most = MAX_EVENTS + changes() * MAX_EVENTS_A_CHANGE;
         long until = schedule.now();
         while (condition.getAsBoolean()) {
             until += TURN_NANOS;

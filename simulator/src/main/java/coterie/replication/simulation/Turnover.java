@@ -8,7 +8,7 @@ import java.util.SplittableRandom;
  *
  * @param agreed whether the nodes run a metadata log; if not, the ring never changes
  * @param changes the number of ring changes, requested one after another
- * @param mostMembers the maximum number of members at one time
+ * @param maxMembers the maximum number of members at one time
  * @param pauseNanos the operator's mean pause between changes
  * @param voters the maximum number of voters
  * @param leaseNanos how long a lease lasts
@@ -20,7 +20,7 @@ import java.util.SplittableRandom;
 public record Turnover(
         boolean agreed,
         int changes,
-        int mostMembers,
+        int maxMembers,
         long pauseNanos,
         int voters,
         long leaseNanos,
@@ -29,7 +29,7 @@ public record Turnover(
         LogProtocol log) {
 
     /** What is agreed on with drift of the clocks: one part in a hundred. */
-    static final int MOST_DRIFT_MILLIONTHS = 10_000;
+    static final int MAX_DRIFT_MILLIONTHS = 10_000;
 
     private static final long LEASE_NANOS = 2_000 * Scenario.MILLIS;
 
@@ -50,7 +50,7 @@ public record Turnover(
                 random.nextLong(10, 1_500) * Scenario.MILLIS,
                 random.nextBoolean() ? 3 : 5,
                 random.nextLong(600, 3_000) * Scenario.MILLIS,
-                random.nextInt(3) == 0 ? 0 : MOST_DRIFT_MILLIONTHS,
+                random.nextInt(3) == 0 ? 0 : MAX_DRIFT_MILLIONTHS,
                 random.nextBoolean(),
                 log);
     }

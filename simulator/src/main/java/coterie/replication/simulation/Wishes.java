@@ -44,7 +44,7 @@ final class Wishes {
     @Nullable Wanted draw(Membership now) {
         List<Member> members = List.copyOf(now.ring().members());
         Member any = members.get(random.nextInt(members.size()));
-        boolean isFull = members.size() >= cluster.scenario().turnover().mostMembers();
+        boolean isFull = members.size() >= cluster.scenario().turnover().maxMembers();
         return switch (random.nextInt(13)) {
             case 10, 11, 12 ->
                     several(now, any.id(), members.get(random.nextInt(members.size())).id());
@@ -75,7 +75,7 @@ final class Wishes {
                 wanted.isDead());
     }
 
-    /** A wish beside the one under way, which cannot be granted. */
+    /** A wish beside the one in progress, which cannot be granted. */
     @Nullable RingChange another(Membership now) {
         List<Member> members = List.copyOf(now.ring().members());
         return members.isEmpty()
@@ -133,7 +133,7 @@ final class Wishes {
         return isGranted(now, change) ? new Wanted(change, newcomer, false) : null;
     }
 
-    /** Kills whom it removes, for good. */
+    /** Kills whom it removes, permanently. */
     private @Nullable Wanted dead(Membership now, RingChange change) {
         List<Machine> victims = change.departing().stream().map(cluster::machine).toList();
         if (!cluster.chronicle().isFounded()

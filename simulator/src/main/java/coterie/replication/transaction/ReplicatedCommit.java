@@ -135,7 +135,7 @@ final class ReplicatedCommit {
             return false;
         }
         if (message instanceof RegisterRequest.Ask ask
-                && ask.question() instanceof Question.Accept accept) {
+                && ask.request() instanceof Question.Accept accept) {
             String words = words(ask.key(), accept.state());
             if (words != null && !words.equals(told.put(ask.key(), words))) {
                 play.tell("a majority stores", words);

@@ -63,7 +63,7 @@ public final class SimulatedDisk {
     private @Nullable ShardState state;
     private long usedBytes;
     private long endBytes;
-    private long mostTransactionBytes = Long.MAX_VALUE;
+    private long maxTransactionBytes = Long.MAX_VALUE;
     private int tooLarge;
     private boolean failsCursors;
     private boolean keepsBirth;
@@ -76,7 +76,7 @@ public final class SimulatedDisk {
         return all;
     }
 
-    /** What it holds now, as a copy of the folder would; it is as sound as any disk. */
+    /** What it holds now, as a copy of the directory would; it is as sound as any disk. */
     public SimulatedDisk copy() {
         SimulatedDisk copy = new SimulatedDisk();
         tables.forEach((table, rows) -> copy.table(table).putAll(rows));
@@ -267,9 +267,9 @@ public final class SimulatedDisk {
         }
     }
 
-    /** LMDB writes each changed page anew, so a full disk may still take small transactions. */
-    void limitTransactions(long mostBytes) {
-        mostTransactionBytes = mostBytes;
+    /** LMDB writes each changed page again, so a full disk may still take small transactions. */
+    void limitTransactions(long maxBytes) {
+        maxTransactionBytes = maxBytes;
     }
 
     /** How many transactions were beyond that limit. */
@@ -278,15 +278,15 @@ public final class SimulatedDisk {
     }
 
     void admit(long transactionBytes) throws IOException {
-        if (transactionBytes > mostTransactionBytes) {
+        if (transactionBytes > maxTransactionBytes) {
             tooLarge++;
             throw new FullException();
         }
     }
 
-    void makeRoom(long growth, long mostBytes) throws IOException {
+    void makeRoom(long growth, long maxBytes) throws IOException {
         long after = usedBytes + growth;
-        boolean fits = after <= endBytes || (!space.isFull() && after <= mostBytes);
+        boolean fits = after <= endBytes || (!space.isFull() && after <= maxBytes);
         if (log.isDying()
                 || !(fits || growth <= 0 || (space.isFull() && space.usableBytes() > 0))) {
             throw new FullException();

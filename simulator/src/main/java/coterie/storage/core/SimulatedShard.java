@@ -50,7 +50,7 @@ public final class SimulatedShard implements Host {
     private boolean finished;
     private boolean dead;
     private long timers;
-    private BooleanSupplier refusesReads = () -> false;
+    private BooleanSupplier rejectsReads = () -> false;
 
     /** Opens the shard that the disk holds, or makes one. */
     public SimulatedShard(
@@ -74,9 +74,9 @@ public final class SimulatedShard implements Host {
         engine.writer().wantDrain();
     }
 
-    /** From now on scans and listings are refused as often as this says. */
-    public void refuseReads(BooleanSupplier refuses) {
-        refusesReads = refuses;
+    /** From now on scans and listings are rejected as often as this says. */
+    public void rejectReads(BooleanSupplier rejects) {
+        rejectsReads = rejects;
     }
 
     /** Whether the log holds anything that the tables do not. */
@@ -130,7 +130,9 @@ public final class SimulatedShard implements Host {
         }
     }
 
-    /** No disk here fails for good, so that whatever stops a shard is a mistake in the engine. */
+    /**
+     * No disk here fails permanently, so that whatever stops a shard is a mistake in the engine.
+     */
     private static void guarded(Host.Work work) {
         try {
             work.run();
@@ -151,7 +153,7 @@ public final class SimulatedShard implements Host {
                     later(world.syncNanos().getAsLong(), this::sync);
                 });
             } else {
-                goOn();
+                proceed();
             }
         });
     }
@@ -160,12 +162,12 @@ public final class SimulatedShard implements Host {
         guarded(() -> {
             syncing = false;
             engine.writer().sync();
-            goOn();
+            proceed();
         });
     }
 
-    private void goOn() throws IOException {
-        engine.writer().goOn();
+    private void proceed() throws IOException {
+        engine.writer().proceed();
         busy = false;
         long wait = engine.writer().waitNanos();
         long timer = ++timers;
@@ -277,7 +279,7 @@ public final class SimulatedShard implements Host {
 
     @Override
     public boolean readMuch(Runnable task) {
-        boolean takes = !dead && !refusesReads.getAsBoolean();
+        boolean takes = !dead && !rejectsReads.getAsBoolean();
         if (takes) {
             task.run();
         }

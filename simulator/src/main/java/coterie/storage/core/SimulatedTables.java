@@ -21,11 +21,11 @@ final class SimulatedTables implements SortedTables {
     private static final long ROW_BYTES = 16;
 
     private final SimulatedDisk disk;
-    private final long mostBytes;
+    private final long maxBytes;
 
-    SimulatedTables(SimulatedDisk disk, long mostBytes) {
+    SimulatedTables(SimulatedDisk disk, long maxBytes) {
         this.disk = disk;
-        this.mostBytes = mostBytes;
+        this.maxBytes = maxBytes;
     }
 
     @Override
@@ -121,7 +121,7 @@ final class SimulatedTables implements SortedTables {
             written += Drain.PAGE_BYTES + (row.value() == null ? 0 : row.value().length);
         }
         disk.admit(written);
-        disk.makeRoom(growth, mostBytes);
+        disk.makeRoom(growth, maxBytes);
         for (Row row : rows) {
             disk.store(row.table(), row.key(), row.value());
         }
@@ -148,7 +148,7 @@ final class SimulatedTables implements SortedTables {
 
     @Override
     public long mapBytes() {
-        return mostBytes;
+        return maxBytes;
     }
 
     @Override

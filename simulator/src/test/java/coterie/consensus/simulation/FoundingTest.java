@@ -24,7 +24,7 @@ class FoundingTest {
         this.protocol = protocol;
     }
 
-    private Cluster founders(int number, Fault fault) {
+    private Cluster initialMembers(int number, Fault fault) {
         Cluster cluster =
                 new Cluster(
                         protocol,
@@ -54,7 +54,7 @@ class FoundingTest {
 
     /** n1 and n2 choose while n3 has never been up; then n2 forgets it, and meets n3 alone. */
     private Cluster chosenAndForgotten(Fault fault) {
-        Cluster cluster = founders(3, fault);
+        Cluster cluster = initialMembers(3, fault);
         cluster.host(1).start();
         cluster.host(2).start();
         pass(4_000);
@@ -77,7 +77,7 @@ class FoundingTest {
     }
 
     @Test
-    void noFounderVotesBeforeEnoughOthersHaveMetIt() {
+    void noInitialMemberVotesBeforeEnoughOthersHaveMetIt() {
         Cluster cluster = chosenAndForgotten(Fault.NONE);
 
         assertThat(judge.violations()).isEmpty();
@@ -92,7 +92,7 @@ class FoundingTest {
 
     @Test
     void onceAllHaveMetTwoOfThreeAreEnough() {
-        Cluster cluster = founders(3, Fault.NONE);
+        Cluster cluster = initialMembers(3, Fault.NONE);
         cluster.hosts().forEach(Host::start);
         pass(4_000);
         cluster.host(3).crash();
@@ -104,13 +104,13 @@ class FoundingTest {
     }
 
     @Test
-    void oneFounderAloneAndFourOfFiveBeginAtOnce() {
-        Cluster alone = founders(1, Fault.NONE);
+    void oneInitialMemberAloneAndFourOfFiveBeginAtOnce() {
+        Cluster alone = initialMembers(1, Fault.NONE);
         alone.host(1).start();
         pass(4_000);
         assertThat(mayVote(alone.host(1))).isTrue();
 
-        Cluster five = founders(5, Fault.NONE);
+        Cluster five = initialMembers(5, Fault.NONE);
         five.hosts().subList(0, 3).forEach(Host::start);
         pass(4_000);
         assertThat(five.hosts()).noneMatch(FoundingTest::mayVote);

@@ -18,7 +18,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Five founders, of whom three go away for good, and come back nevertheless. */
+/** Five founders, of whom three go away permanently, and come back nevertheless. */
 class RecoveredClusterTest {
 
     private final VirtualTime time = new VirtualTime();

@@ -57,7 +57,7 @@ class SimulationTest {
     /** A founder that had not enrolled yet was left out, and another one lost its disk. */
     @ParameterizedTest
     @EnumSource
-    void aSilentFounderIsAdmittedWithTheOthers(LogProtocol protocol) {
+    void aSilentInitialMemberIsAdmittedWithTheOthers(LogProtocol protocol) {
         assertThat(Simulation.run(Scenario.of(protocol, 4_897, Fault.NONE)).violations()).isEmpty();
     }
 

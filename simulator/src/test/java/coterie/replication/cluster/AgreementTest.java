@@ -46,12 +46,12 @@ class AgreementTest {
 
     private static List<Decision> propose(Quartet quartet, NodeId node, Command command) {
         List<Decision> decisions = new ArrayList<>();
-        quartet.life(node).agreement.propose(command, 5 * SECOND, decisions::add);
+        quartet.life(node).metadataLog.propose(command, 5 * SECOND, decisions::add);
         return decisions;
     }
 
     private static AgreedState state(Quartet quartet, NodeId node) {
-        AgreedState state = quartet.life(node).agreement.state();
+        AgreedState state = quartet.life(node).metadataLog.state();
         assertThat(state).isNotNull();
         return state;
     }
@@ -68,7 +68,7 @@ class AgreementTest {
         for (NodeId node : quartet.nodes()) {
             assertThat(state(quartet, node).bucket("a")).isEqualTo(properties(2));
             assertThat(state(quartet, node).bucket("b")).isEqualTo(properties(5));
-            AgreementView view = quartet.life(node).agreement.view();
+            AgreementView view = quartet.life(node).metadataLog.view();
             assertThat(view.voters()).containsExactly(N1, N2, N3);
             assertThat(view.leader()).isIn(N1, N2, N3);
         }
@@ -87,7 +87,7 @@ class AgreementTest {
         for (NodeId node : quartet.nodes()) {
             assertThat(timersFired(quartet, node, 10 * SECOND)).as("at rest").isEqualTo(40);
         }
-        NodeId follower = N1.equals(quartet.life(N1).agreement.view().leader()) ? N2 : N1;
+        NodeId follower = N1.equals(quartet.life(N1).metadataLog.view().leader()) ? N2 : N1;
 
         quartet.network.setFaults(1, 0);
         propose(quartet, N4, set("a", 2));
@@ -105,13 +105,13 @@ class AgreementTest {
     void aLeaderWhoseHeartbeatIsNotAnsweredRestsNoLonger() {
         Quartet quartet = new Quartet(1, 4);
         quartet.run(10 * SECOND);
-        NodeId leader = Objects.requireNonNull(quartet.life(N1).agreement.view().leader());
+        NodeId leader = Objects.requireNonNull(quartet.life(N1).metadataLog.view().leader());
 
         quartet.network.setFaults(1, 0);
         quartet.run(SECOND);
 
         assertThat(timersFired(quartet, leader, SECOND / 4)).isEqualTo(5);
-        assertThat(quartet.life(leader).agreement.view().leader()).isEqualTo(leader);
+        assertThat(quartet.life(leader).metadataLog.view().leader()).isEqualTo(leader);
     }
 
     @Test
@@ -191,11 +191,11 @@ class AgreementTest {
                 .allMatch(Decision.NotAgreed.class::isInstance);
         quartet.run(6 * SECOND);
         assertThat(first).containsExactly(new Decision.Unknown());
-        assertThat(quartet.life(N1).agreement.waiting()).isEqualTo(Agreement.MAX_WAITING);
+        assertThat(quartet.life(N1).metadataLog.waiting()).isEqualTo(Agreement.MAX_WAITING);
         quartet.disksStandStill = false;
         quartet.run(20 * SECOND);
         assertThat(first).hasSize(1);
-        assertThat(quartet.life(N1).agreement.waiting()).isZero();
+        assertThat(quartet.life(N1).metadataLog.waiting()).isZero();
         List<Decision> last = propose(quartet, N1, set("c", 3));
         quartet.run(10 * SECOND);
         assertThat(last).singleElement().isInstanceOf(Decision.Agreed.class);
@@ -221,7 +221,7 @@ class AgreementTest {
 
     /** It would vote as if it had promised nothing since the copy was made. */
     @Test
-    void aVoterWhoseFolderWasPutBackGoesOnAsAnotherOneAndIsAdmitted() {
+    void aVoterWhoseDirectoryWasPutBackGoesOnAsAnotherOneAndIsAdmitted() {
         Quartet quartet = new Quartet(7, 4);
         quartet.run(10 * SECOND);
         byte[] copy = quartet.copy(N2);
@@ -230,12 +230,12 @@ class AgreementTest {
         quartet.crash(N2);
         quartet.putBack(N2, copy);
         quartet.start(N2);
-        long before = quartet.life(N2).agreement.incarnationOf(N2);
+        long before = quartet.life(N2).metadataLog.incarnationOf(N2);
 
-        quartet.life(N2).agreement.forgot();
+        quartet.life(N2).metadataLog.forgot();
         quartet.run(15 * SECOND);
 
-        assertThat(quartet.life(N2).agreement.incarnationOf(N2)).isNotEqualTo(before);
+        assertThat(quartet.life(N2).metadataLog.incarnationOf(N2)).isNotEqualTo(before);
         assertThat(state(quartet, N2).bucket("a")).isEqualTo(properties(2));
         quartet.crash(N3);
         List<Decision> decisions = propose(quartet, N4, set("b", 2));
@@ -249,25 +249,25 @@ class AgreementTest {
         Quartet quartet = new Quartet(8, 4, 1);
         quartet.run(10 * SECOND);
         byte[] copy = quartet.copy(N1);
-        Agreement first = quartet.life(N1).agreement;
+        Agreement first = quartet.life(N1).metadataLog;
         Voters three = first.voters();
         for (NodeId node : List.of(N2, N3)) {
-            three = three.with(node, quartet.life(node).agreement.incarnationOf(node));
+            three = three.with(node, quartet.life(node).metadataLog.incarnationOf(node));
         }
         first.proposeVoters(three, 5 * SECOND);
         quartet.run(5 * SECOND);
-        assertThat(quartet.life(N2).agreement.voters()).isEqualTo(three);
+        assertThat(quartet.life(N2).metadataLog.voters()).isEqualTo(three);
         quartet.crash(N1);
         quartet.putBack(N1, copy);
         quartet.start(N1);
 
-        quartet.life(N1).agreement.forgot();
-        quartet.life(N1).agreement.connected(N2);
+        quartet.life(N1).metadataLog.forgot();
+        quartet.life(N1).metadataLog.connected(N2);
         quartet.run(15 * SECOND);
 
-        long renewed = quartet.life(N1).agreement.incarnationOf(N1);
+        long renewed = quartet.life(N1).metadataLog.incarnationOf(N1);
         assertThat(renewed).isNotEqualTo(three.incarnationOf(N1));
-        assertThat(quartet.life(N2).agreement.voters()).isEqualTo(three.with(N1, renewed));
+        assertThat(quartet.life(N2).metadataLog.voters()).isEqualTo(three.with(N1, renewed));
     }
 
     @Test
@@ -281,7 +281,7 @@ class AgreementTest {
                         Voters.NOBODY,
                         List.of(),
                         Bytes.ofText("nonsense"));
-        quartet.life(N1).agreement.received(N2, new MemberMessage.Install(nonsense));
+        quartet.life(N1).metadataLog.received(N2, new MemberMessage.Install(nonsense));
         quartet.run(SECOND);
         assertThat(quartet.notUnderstood).singleElement().asString().contains("a peer's snapshot");
         assertThat(quartet.allAgree()).isTrue();
@@ -345,7 +345,7 @@ class AgreementTest {
     }
 
     @Test
-    void anOddNumberOfFoundersVotes() {
+    void anOddNumberOfInitialMembersVotes() {
         assertThat(Founding.voters(List.of(N1), 5)).containsExactly(N1);
         assertThat(Founding.voters(List.of(N1, N2), 5)).containsExactly(N1);
         assertThat(Founding.voters(List.of(N1, N2, N3), 5)).containsExactly(N1, N2, N3);

@@ -21,8 +21,8 @@ class ChangeDriverTest {
 
     private static final NodeId N4 = new NodeId("n4");
     private static final Membership FOUNDED =
-            Membership.founding(
-                    Ring.founding(
+            Membership.initial(
+                    Ring.initial(
                             IntStream.rangeClosed(1, 4)
                                     .mapToObj(number -> Member.of(new NodeId("n" + number)))
                                     .toList(),

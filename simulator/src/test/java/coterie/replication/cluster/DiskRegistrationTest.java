@@ -23,14 +23,14 @@ class DiskRegistrationTest {
     private static final NodeId N3 = new NodeId("n3");
     private static final NodeId N4 = new NodeId("n4");
 
-    private static Rehearsal met(int founders) {
-        Rehearsal rehearsal = new Rehearsal(1, founders);
+    private static Rehearsal met(int initialMembers) {
+        Rehearsal rehearsal = new Rehearsal(1, initialMembers);
         rehearsal.run(25 * SECOND);
         return rehearsal;
     }
 
     private static AgreedState state(Rehearsal rehearsal, NodeId node) {
-        AgreedState state = rehearsal.life(node).agreement.state();
+        AgreedState state = rehearsal.life(node).metadataLog.state();
         assertThat(state).isNotNull();
         return state;
     }

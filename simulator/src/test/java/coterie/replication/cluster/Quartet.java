@@ -40,7 +40,7 @@ final class Quartet {
     private final SortedMap<Integer, byte[]> states = new TreeMap<>();
     private final SortedMap<NodeId, Integer> reached = new TreeMap<>();
     private final List<NodeId> nodes = new ArrayList<>();
-    private final AgreedState founding;
+    private final AgreedState initial;
     private final int voters;
     boolean disksStandStill;
     final List<String> saidUnsaved = new ArrayList<>();
@@ -62,8 +62,8 @@ final class Quartet {
         for (int i = 1; i <= size; i++) {
             nodes.add(new NodeId("n" + i));
         }
-        this.founding =
-                AgreedState.founding(Ring.founding(nodes.stream().map(Member::of).toList(), 8));
+        this.initial =
+                AgreedState.initial(Ring.initial(nodes.stream().map(Member::of).toList(), 8));
         nodes.forEach(this::start);
     }
 
@@ -75,12 +75,12 @@ final class Quartet {
     final class Life implements AgreementListener {
         private final NodeId self;
         final FakeEnvironment environment = new FakeEnvironment(time, random.split(), this::send);
-        final Agreement agreement;
+        final Agreement metadataLog;
         private @Nullable Runnable unfinished;
 
         Life(NodeId self, LogState found) {
             this.self = self;
-            this.agreement = new Agreement(self, found, this::save, environment, this);
+            this.metadataLog = new Agreement(self, found, this::save, environment, this);
         }
 
         private void save(byte[] state, Runnable durable) {
@@ -141,7 +141,7 @@ final class Quartet {
     private void deliver(NodeId from, NodeId to, byte[] bytes) {
         Life life = lives.get(to);
         if (life != null) {
-            life.agreement.received(from, ((Consensus) Frames.decode(bytes)).message());
+            life.metadataLog.received(from, ((Consensus) Frames.decode(bytes)).message());
         }
     }
 
@@ -164,16 +164,16 @@ final class Quartet {
                         _ ->
                                 DurableStateCodec.encode(
                                         PaxosLog.begin(
-                                                Founding.snapshot(founding, voters), random)));
+                                                Founding.snapshot(initial, voters), random)));
         try {
             Life life = new Life(node, DurableStateCodec.decode(disk));
             crash(node);
             lives.put(node, life);
-            AgreedState known = life.agreement.state();
+            AgreedState known = life.metadataLog.state();
             if (known != null) {
                 life.agreed(known);
             }
-            life.agreement.start();
+            life.metadataLog.start();
         } catch (MalformedException e) {
             throw new IllegalStateException(e);
         }
@@ -207,7 +207,7 @@ final class Quartet {
     }
 
     byte[] state(NodeId node) {
-        AgreedState state = life(node).agreement.state();
+        AgreedState state = life(node).metadataLog.state();
         return state == null ? new byte[0] : AgreedCodec.encode(state);
     }
 

@@ -78,26 +78,25 @@ final class Rehearsal {
     boolean nobodyHandsOver;
     boolean allUnderstand = true;
 
-    Rehearsal(long seed, int founders) {
+    Rehearsal(long seed, int initialMembers) {
         this.random = new SplittableRandom(seed);
         this.network = new Network(time, random);
         this.cutOff = network.isolated();
         network.setDelay(1, 20 * MILLIS);
         List<NodeId> nodes = new ArrayList<>();
-        for (int i = 1; i <= founders; i++) {
+        for (int i = 1; i <= initialMembers; i++) {
             nodes.add(new NodeId("n" + i));
         }
-        AgreedState founding =
-                AgreedState.founding(
-                        Ring.founding(nodes.stream().map(Member::of).toList(), 16),
+        AgreedState initial =
+                AgreedState.initial(
+                        Ring.initial(nodes.stream().map(Member::of).toList(), 16),
                         Map.of(nodes.getLast(), new Address(new HostPort("old", 9101), null)));
-        epochs.add(founding.membership());
+        epochs.add(initial.membership());
         for (NodeId node : nodes) {
             disks.put(
                     node,
                     DurableStateCodec.encode(
-                            PaxosLog.begin(
-                                    Founding.snapshot(founding, SETTINGS.voters()), random)));
+                            PaxosLog.begin(Founding.snapshot(initial, SETTINGS.voters()), random)));
             start(node);
         }
     }
@@ -147,7 +146,7 @@ final class Rehearsal {
     /** A node with an empty disk comes, which has heard of a member. */
     void enter(NodeId node, NodeId contact) {
         start(node);
-        life(node).agreement.catchUp(contact);
+        life(node).metadataLog.catchUp(contact);
     }
 
     Understudy life(NodeId node) {
@@ -170,7 +169,7 @@ final class Rehearsal {
 
     List<Decision> propose(NodeId by, Command command) {
         List<Decision> decisions = new ArrayList<>();
-        life(by).agreement.propose(command, 20 * SECOND, decisions::add);
+        life(by).metadataLog.propose(command, 20 * SECOND, decisions::add);
         return decisions;
     }
 
@@ -201,7 +200,7 @@ final class Rehearsal {
 
     private void deliver(NodeId from, Understudy life, Message message) {
         switch (message) {
-            case Consensus consensus -> life.agreement.received(from, consensus.message());
+            case Consensus consensus -> life.metadataLog.received(from, consensus.message());
             case RingReport report -> life.duties.received(from, report);
             case LeaseGrant grant -> life.duties.received(from, grant);
             default -> throw new IllegalStateException("unexpected " + message);
@@ -297,7 +296,7 @@ final class Rehearsal {
         byte[] wanted = null;
         for (NodeId node : membership.states().keySet()) {
             Understudy life = lives.get(node);
-            AgreedState state = life == null ? null : life.agreement.state();
+            AgreedState state = life == null ? null : life.metadataLog.state();
             if (life != null && state != null) {
                 byte[] bytes = AgreedCodec.encode(state);
                 wanted = wanted == null ? bytes : wanted;

@@ -33,13 +33,13 @@ class RingDutiesTest {
     private static final NodeId N5 = new NodeId("n5");
 
     private static Membership membership(Rehearsal rehearsal, NodeId node) {
-        AgreedState state = rehearsal.life(node).agreement.state();
+        AgreedState state = rehearsal.life(node).metadataLog.state();
         assertThat(state).isNotNull();
         return state.membership();
     }
 
     private static NodeId leader(Rehearsal rehearsal) {
-        NodeId leader = rehearsal.life(N1).agreement.view().leader();
+        NodeId leader = rehearsal.life(N1).metadataLog.view().leader();
         assertThat(leader).isNotNull();
         return leader;
     }
@@ -56,8 +56,8 @@ class RingDutiesTest {
     }
 
     /** Founders that have their leases, and a leader that has led for a term. */
-    private static Rehearsal settled(long seed, int founders) {
-        Rehearsal rehearsal = new Rehearsal(seed, founders);
+    private static Rehearsal settled(long seed, int initialMembers) {
+        Rehearsal rehearsal = new Rehearsal(seed, initialMembers);
         rehearsal.run(25 * SECOND);
         rehearsal.lives.values().forEach(life -> assertThat(life.servesStrict()).isTrue());
         return rehearsal;
@@ -85,7 +85,7 @@ class RingDutiesTest {
     }
 
     @Test
-    void foundersDoWithoutALeaseUntilTheyWereGivenOne() {
+    void initialMembersDoWithoutALeaseUntilTheyWereGivenOne() {
         Rehearsal rehearsal = new Rehearsal(12, 3);
         rehearsal.crash(N3);
         rehearsal.run(20 * SECOND);
@@ -106,7 +106,7 @@ class RingDutiesTest {
     @Test
     void aJoinPassesThroughAllEpochsAndTheJoinerVotesWhereItIsNeeded() {
         Rehearsal rehearsal = settled(1, 2);
-        assertThat(rehearsal.life(N1).agreement.view().voters()).containsExactly(N1);
+        assertThat(rehearsal.life(N1).metadataLog.view().voters()).containsExactly(N1);
         rehearsal.propose(N1, new RingChange.Join(Member.of(N3)));
         rehearsal.run(SECOND);
         rehearsal.enter(N3, N2);
@@ -119,7 +119,7 @@ class RingDutiesTest {
         assertThat(membership.dropping()).isEmpty();
         assertThat(rehearsal.allAreAt(membership)).isTrue();
         assertThat(rehearsal.life(N3).servesStrict()).isTrue();
-        assertThat(rehearsal.life(N1).agreement.view().voters()).containsExactly(N1, N2, N3);
+        assertThat(rehearsal.life(N1).metadataLog.view().voters()).containsExactly(N1, N2, N3);
     }
 
     @Test
@@ -141,7 +141,7 @@ class RingDutiesTest {
         rehearsal.propose(N1, new RingChange.Leave(N3, false));
         rehearsal.run(60 * SECOND);
         assertThat(membership(rehearsal, N1).epoch()).isEqualTo(new Epoch(3));
-        assertThat(rehearsal.life(N1).agreement.view().voters()).containsExactly(N1, N2, N4);
+        assertThat(rehearsal.life(N1).metadataLog.view().voters()).containsExactly(N1, N2, N4);
         rehearsal.nobodyHandsOver = false;
         rehearsal.run(30 * SECOND);
         Membership membership = membership(rehearsal, N1);
@@ -218,7 +218,7 @@ class RingDutiesTest {
         rehearsal.run(90 * SECOND);
         assertThat(membership(rehearsal, other).former()).containsExactly(leader);
         assertThat(membership(rehearsal, other).undertaking()).isNull();
-        assertThat(rehearsal.life(other).agreement.view().voters()).hasSize(3);
+        assertThat(rehearsal.life(other).metadataLog.view().voters()).hasSize(3);
     }
 
     /** Else the cluster would be left with a voter that nobody hears again. */
@@ -230,7 +230,7 @@ class RingDutiesTest {
         rehearsal.run(SECOND);
         rehearsal.enter(N4, N2);
         rehearsal.run(60 * SECOND);
-        assertThat(rehearsal.life(N1).agreement.view().voters()).containsExactly(N1, N2, N4);
+        assertThat(rehearsal.life(N1).metadataLog.view().voters()).containsExactly(N1, N2, N4);
 
         rehearsal.crash(N3);
         rehearsal.propose(N1, new Command.Cancel());
@@ -240,7 +240,7 @@ class RingDutiesTest {
         rehearsal.start(N3);
         rehearsal.run(60 * SECOND);
         assertThat(membership(rehearsal, N1).undertaking()).isNull();
-        assertThat(rehearsal.life(N1).agreement.view().voters()).containsExactly(N1, N2, N3);
+        assertThat(rehearsal.life(N1).metadataLog.view().voters()).containsExactly(N1, N2, N3);
     }
 
     @Test
@@ -267,29 +267,29 @@ class RingDutiesTest {
         Rehearsal rehearsal = settled(10, 5);
         rehearsal.crash(N3);
         rehearsal.run(25 * SECOND);
-        assertThat(rehearsal.life(N1).agreement.view().voters()).contains(N3);
+        assertThat(rehearsal.life(N1).metadataLog.view().voters()).contains(N3);
         rehearsal.run(40 * SECOND);
-        assertThat(rehearsal.life(N1).agreement.view().voters()).containsExactly(N1, N2, N4);
+        assertThat(rehearsal.life(N1).metadataLog.view().voters()).containsExactly(N1, N2, N4);
     }
 
     @Test
     void aMemberThatLostItsDiskIsNeverSeatedUnderItsOldIncarnation() {
         for (long seed = 1; seed <= 12; seed++) {
             Rehearsal rehearsal = settled(seed, 4);
-            long old = rehearsal.life(N4).agreement.incarnationOf(N4);
+            long old = rehearsal.life(N4).metadataLog.incarnationOf(N4);
             rehearsal.wipe(N4);
             rehearsal.enter(N4, anotherThan(leader(rehearsal)));
 
             rehearsal.propose(N1, new RingChange.Leave(N3, false));
 
-            Agreement watcher = rehearsal.life(N1).agreement;
+            Agreement watcher = rehearsal.life(N1).metadataLog;
             for (int step = 0; step < 60_000 && !watcher.voters().contains(N4); step++) {
                 rehearsal.run(SECOND / 1_000);
             }
             assertThat(watcher.voters().incarnationOf(N4))
                     .as("seed %d", seed)
                     .isNotEqualTo(old)
-                    .isEqualTo(rehearsal.life(N4).agreement.incarnationOf(N4));
+                    .isEqualTo(rehearsal.life(N4).metadataLog.incarnationOf(N4));
         }
     }
 
@@ -433,12 +433,12 @@ class RingDutiesTest {
     @Test
     void aRollingRestartChangesTheLeaseOfTheWholeCluster() {
         Rehearsal rehearsal = settled(22, 3);
-        assertThat(rehearsal.life(N1).agreement.state().lease()).as("for the default").isNull();
+        assertThat(rehearsal.life(N1).metadataLog.state().lease()).as("for the default").isNull();
 
         for (long nanos : List.of(40 * SECOND, 3 * SECOND)) {
             List.of(N1, N2, N3).forEach(node -> restartWithLease(rehearsal, node, nanos));
             rehearsal.run(60 * SECOND);
-            assertThat(rehearsal.life(N1).agreement.state().lease())
+            assertThat(rehearsal.life(N1).metadataLog.state().lease())
                     .isEqualTo(new AgreedLease(nanos, nanos));
 
             rehearsal.cutOff.add(N3);
@@ -511,19 +511,19 @@ class RingDutiesTest {
         Address address = new Address(new HostPort("moved", 9101), null);
         rehearsal.cutOff.add(N3);
         rehearsal.lives.forEach((node, life) -> {
-            var proposals = new StartupProposals(node, life.agreement, life.environment);
+            var proposals = new StartupProposals(node, life.metadataLog, life.environment);
             proposals.zone("zone-" + node);
             proposals.clusterId(ClusterId.of(List.of(node), 1), () -> rehearsal.cutOff.isEmpty());
         });
-        new StartupProposals(N3, rehearsal.life(N3).agreement, rehearsal.life(N3).environment)
+        new StartupProposals(N3, rehearsal.life(N3).metadataLog, rehearsal.life(N3).environment)
                 .address(address);
         rehearsal.run(60 * SECOND);
-        assertThat(rehearsal.life(N1).agreement.state().id()).isNull();
+        assertThat(rehearsal.life(N1).metadataLog.state().id()).isNull();
 
         rehearsal.cutOff.clear();
         rehearsal.run(120 * SECOND);
 
-        AgreedState state = rehearsal.life(N1).agreement.state();
+        AgreedState state = rehearsal.life(N1).metadataLog.state();
         assertThat(state.id()).isNotNull();
         assertThat(state.addresses()).containsEntry(N3, address);
         assertThat(state.membership().ring().members())

@@ -57,13 +57,13 @@ class ThousandMembersTest {
     /** A member that does nothing but agree. */
     private final class Place implements AgreementListener {
         private final NodeId self;
-        private final Agreement agreement;
+        private final Agreement metadataLog;
 
-        Place(NodeId self, AgreedState founding) {
+        Place(NodeId self, AgreedState initial) {
             this.self = self;
-            LogState begun = PaxosLog.begin(Founding.snapshot(founding, VOTERS), random);
+            LogState begun = PaxosLog.begin(Founding.snapshot(initial, VOTERS), random);
             FakeEnvironment environment = new FakeEnvironment(time, random, this::send);
-            this.agreement = new Agreement(self, begun, this::save, environment, this);
+            this.metadataLog = new Agreement(self, begun, this::save, environment, this);
         }
 
         private void save(byte[] state, Runnable durable) {
@@ -75,7 +75,8 @@ class ThousandMembersTest {
             bytes += Frames.encode(message).length;
             Place target = places.get(to);
             if (target != null && message instanceof Consensus consensus) {
-                network.send(self, to, () -> target.agreement.received(self, consensus.message()));
+                network.send(
+                        self, to, () -> target.metadataLog.received(self, consensus.message()));
             }
         }
 
@@ -106,7 +107,7 @@ class ThousandMembersTest {
                         .mapToObj(number ->
                                 Member.of(new NodeId(String.format(Locale.ROOT, "n%04d", number))))
                         .toList();
-        return Ring.founding(members, PARTITIONS);
+        return Ring.initial(members, PARTITIONS);
     }
 
     /** By the rings alone, since nothing else counts. */
@@ -129,18 +130,18 @@ class ThousandMembersTest {
     @Test
     @Tag("ci")
     void aChangeIsAgreedOnAndSpreadWithAFewMessagesForEachMember(TestReporter reporter) {
-        AgreedState founding = AgreedState.founding(ring());
-        for (Member member : founding.membership().ring().members()) {
-            places.put(member.id(), new Place(member.id(), founding));
+        AgreedState initial = AgreedState.initial(ring());
+        for (Member member : initial.membership().ring().members()) {
+            places.put(member.id(), new Place(member.id(), initial));
         }
-        places.values().forEach(place -> place.agreement.start());
+        places.values().forEach(place -> place.metadataLog.start());
         runFor(5_000 * MILLIS);
         messages = 0;
         bytes = 0;
         long proposedAt = time.nanos();
         long[] decidedAt = new long[1];
         Place first = places.firstEntry().getValue();
-        first.agreement.propose(
+        first.metadataLog.propose(
                 new Command.Begin(new RingChange.Join(Member.of(JOINER)), null),
                 5_000 * MILLIS,
                 decision -> {
@@ -149,7 +150,7 @@ class ThousandMembersTest {
                 });
         runFor(10_000 * MILLIS);
 
-        AgreedState known = Objects.requireNonNull(first.agreement.state());
+        AgreedState known = Objects.requireNonNull(first.metadataLog.state());
         Undertaking undertaking = Objects.requireNonNull(known.membership().undertaking());
         assertThat(undertaking.step()).isEqualTo(Undertaking.Step.BEGIN);
         assertThat(arrived).as("all have it on their disks").isEqualTo(MEMBERS);
@@ -161,7 +162,7 @@ class ThousandMembersTest {
                                 Locale.ROOT,
                                 "%,d, and %,d before",
                                 size,
-                                AgreedCodec.encode(founding).length),
+                                AgreedCodec.encode(initial).length),
                         "agreed on after",
                         (decidedAt[0] - proposedAt) / MILLIS + " ms",
                         "known to all after",

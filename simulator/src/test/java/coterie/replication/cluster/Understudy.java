@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class Understudy implements AgreementListener, RingPort {
 
     final NodeId self;
-    final Agreement agreement;
+    final Agreement metadataLog;
     final RingDuties duties;
     final DiskRegistration registration;
     final FakeEnvironment environment;
@@ -43,11 +43,11 @@ final class Understudy implements AgreementListener, RingPort {
                 new FakeEnvironment(
                         rehearsal.time, chance, (to, message) -> rehearsal.send(self, to, message));
         environment.setClock(chance.nextLong(), new Clock(chance.nextInt(-10_000, 10_000)));
-        this.agreement = new Agreement(self, found, this::save, environment, this);
+        this.metadataLog = new Agreement(self, found, this::save, environment, this);
         this.duties =
                 new RingDuties(
                         self,
-                        agreement,
+                        metadataLog,
                         this,
                         environment,
                         new RingSettings(
@@ -56,12 +56,12 @@ final class Understudy implements AgreementListener, RingPort {
                                 Rehearsal.SETTINGS.voters()));
         this.registration =
                 new DiskRegistration(
-                        self, agreement, environment, 3, () -> rehearsal.allUnderstand);
-        this.adopted = agreement.state();
+                        self, metadataLog, environment, 3, () -> rehearsal.allUnderstand);
+        this.adopted = metadataLog.state();
     }
 
     void start() {
-        agreement.start();
+        metadataLog.start();
         duties.start();
         Long disk = rehearsal.diskIds.get(self);
         if (disk != null) {
@@ -189,7 +189,7 @@ final class Understudy implements AgreementListener, RingPort {
     public boolean isReachable(NodeId member) {
         looks++;
         return rehearsal.isReachable(self, member)
-                && (!rehearsal.nonVotersSeemUnreachable || agreement.voters().contains(member));
+                && (!rehearsal.nonVotersSeemUnreachable || metadataLog.voters().contains(member));
     }
 
     @Override

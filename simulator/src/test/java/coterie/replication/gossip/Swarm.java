@@ -75,9 +75,7 @@ final class Swarm {
         boolean up = true;
         boolean silent;
 
-        /**
-         * How much later than others it gets to see a message, at most: it lacks processor time.
-         */
+        /** How much later than others it gets to see a message, at most: it lacks CPU time. */
         long starvedNanos;
 
         @SuppressWarnings("NullAway.Init") // joins at once

@@ -141,7 +141,7 @@ class SwarmTest {
 
     @ParameterizedTest(name = "{0} nodes")
     @CsvSource({"10, 4", "100, 5", "1000, 8"})
-    void aRumourReachesAllInLogarithmicallyManyIntervals(int size, int mostIntervals) {
+    void aRumourReachesAllInLogarithmicallyManyIntervals(int size, int maxIntervals) {
         Swarm swarm = started(size, 0, LIFEGUARD);
         swarm.pass(5 * SECOND);
         One accused = swarm.nodes.getFirst();
@@ -153,7 +153,7 @@ class SwarmTest {
         int intervals = 0;
         while (!swarm.nodes.stream()
                 .allMatch(one -> one.gossiper().incarnationOf(accused.name) == 1)) {
-            assertThat(++intervals).isLessThanOrEqualTo(mostIntervals);
+            assertThat(++intervals).isLessThanOrEqualTo(maxIntervals);
             swarm.pass(SECOND);
         }
         print("%d nodes: a rumour has reached all after %d intervals", size, intervals);

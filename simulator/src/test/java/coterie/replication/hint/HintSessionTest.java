@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** How many hints are under way at a time, and when their target counts as stuck. */
+/** How many hints are in progress at a time, and when their target counts as stuck. */
 class HintSessionTest {
 
     private static final long LONGEST_MILLIS = HintSession.LONGEST_NANOS / 1_000_000;

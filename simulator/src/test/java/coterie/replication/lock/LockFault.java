@@ -6,7 +6,7 @@ enum LockFault {
     FACTOR_1_01,
     /** The holder counts its time from the answer. */
     COUNT_FROM_ANSWER,
-    /** A renewal does not start the others' watch anew. */
+    /** A renewal does not start the others' watch again. */
     WATCH_GOES_ON,
     /** A takeover does not notice a renewal since it was judged. */
     JUDGED_BEFORE,

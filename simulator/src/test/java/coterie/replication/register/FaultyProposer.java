@@ -17,7 +17,7 @@ final class FaultyProposer extends Proposer {
 
     /** Few enough that a schedule of some requests has several rounds. */
     @Override
-    int mostInRound() {
+    int maxInRound() {
         return 2;
     }
 
@@ -41,11 +41,11 @@ final class FaultyProposer extends Proposer {
     }
 
     @Override
-    void goOnFrom(State state) {
+    void continueFrom(State state) {
         if (fault == RegisterFault.FAIL_FROM_CACHE) {
             concludeFrom(state);
         } else {
-            super.goOnFrom(state);
+            super.continueFrom(state);
         }
     }
 

@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
  * A message of the simulation. It may arrive late, twice or never.
  *
  * @param epoch by which the sender went
- * @param question which is asked, or answered
- * @param answer null where this is the question itself
+ * @param request which is asked, or answered
+ * @param answer null where this is the request itself
  * @param asker what the answer is for: a {@link Reading}, or null for the key's proposer
  */
 record Letter(
@@ -16,7 +16,7 @@ record Letter(
         int to,
         int epoch,
         String key,
-        @Nullable Question question,
+        @Nullable Question request,
         @Nullable Answer answer,
         @Nullable Object asker) {
 
@@ -36,8 +36,8 @@ record Letter(
         DROP
     }
 
-    static Kind kindOf(Question question) {
-        return switch (question) {
+    static Kind kindOf(Question request) {
+        return switch (request) {
             case Question.Read _ -> Kind.READ;
             case Question.Prepare _ -> Kind.PREPARE;
             case Question.Accept _ -> Kind.ACCEPT;
@@ -47,8 +47,8 @@ record Letter(
         };
     }
 
-    static Kind kindOfAnswerTo(Question question) {
-        return switch (question) {
+    static Kind kindOfAnswerTo(Question request) {
+        return switch (request) {
             case Question.Read _ -> Kind.KNOWN;
             case Question.Prepare _ -> Kind.PROMISE;
             case Question.Accept _ -> Kind.VOTED;

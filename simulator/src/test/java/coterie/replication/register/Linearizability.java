@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /** Whether {@link OrderSearch} finds an order that explains the answers of one register. */
 public final class Linearizability {
 
-    /** What a request was shown that was refused for its token. */
+    /** What a request was shown that was rejected for its token. */
     public static final long FENCED = -1;
 
     /**
@@ -54,7 +54,8 @@ public final class Linearizability {
      * How it ended.
      *
      * @param succeeded whether a write took effect
-     * @param shown the write whose value a read or a refusal showed, 0 for none, or {@link #FENCED}
+     * @param shown the write whose value a read or a rejection showed, 0 for none, or {@link
+     *     #FENCED}
      */
     public record Ended(long at, boolean succeeded, long shown) {}
 
@@ -73,12 +74,12 @@ public final class Linearizability {
                 seen.add(since);
             }
         }
-        long leastFenced = fenced;
+        long minFenced = fenced;
         List<OrderSearch.Step<Holding>> steps =
                 history.stream()
                         .filter(one ->
                                 one.wanted() instanceof Wanted.Touch
-                                        ? one.token() > leastFenced
+                                        ? one.token() > minFenced
                                         : mayMatter(one, seen))
                         .map(Linearizability::step)
                         .toList();

@@ -73,9 +73,9 @@ final class NodeProposers {
         }
 
         @Override
-        public void ask(Question question) {
-            Question said = question;
-            if (question instanceof Question.Accept accept) {
+        public void ask(Question request) {
+            Question said = request;
+            if (request instanceof Question.Accept accept) {
                 said = Forgetful.accept(accept, cluster.fault);
             }
             for (int member : cluster.members(node.epoch)) {
@@ -187,8 +187,8 @@ final class NodeProposers {
         return true;
     }
 
-    /** Takes what a replica says to a question of this node's. */
-    void take(Letter letter, Question question, Answer answer) {
+    /** Takes what a replica says to a request of this node's. */
+    void take(Letter letter, Question request, Answer answer) {
         if (answer instanceof Answer.Refused(Ballot promised)) {
             rounds = Math.max(rounds, promised.round());
         } else if (letter.asker() instanceof Joined reading) {
@@ -196,8 +196,7 @@ final class NodeProposers {
                 reading.answered(letter.from(), known);
             }
         } else if (proposers.containsKey(letter.key())) {
-            proposer(letter.key())
-                    .answered(RegisterNode.NAMES.get(letter.from()), question, answer);
+            proposer(letter.key()).answered(RegisterNode.NAMES.get(letter.from()), request, answer);
         }
     }
 

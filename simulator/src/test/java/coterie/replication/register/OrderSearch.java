@@ -15,14 +15,14 @@ import org.jspecify.annotations.Nullable;
  * end (Wing and Gong 1993, with Lowe's memory of what was tried).
  *
  * <p>A request of unknown outcome may stand anywhere after its beginning, or nowhere. The search is
- * exponential in how many requests overlap, and fails after {@value #MOST_TRIED} states.
+ * exponential in how many requests overlap, and fails after {@value #MAX_TRIED} states.
  */
 public final class OrderSearch {
 
     /** The end of a request whose outcome nobody knows. */
     public static final long NEVER = Long.MAX_VALUE;
 
-    private static final int MOST_TRIED = 2_000_000;
+    private static final int MAX_TRIED = 2_000_000;
 
     /**
      * One request.
@@ -50,12 +50,12 @@ public final class OrderSearch {
             if (firstEnd == NEVER) {
                 return true;
             }
-            if (tried.size() == MOST_TRIED) {
+            if (tried.size() == MAX_TRIED) {
                 throw new IllegalArgumentException(
                         "too many of " + steps.size() + " requests overlap");
             }
             if (tried.add(next)) {
-                goOn(steps, next, firstEnd, open);
+                proceed(steps, next, firstEnd, open);
             }
         }
         return false;
@@ -72,7 +72,7 @@ public final class OrderSearch {
         return first;
     }
 
-    private static <S> void goOn(
+    private static <S> void proceed(
             List<Step<S>> steps, Tried<S> tried, long firstEnd, Deque<Tried<S>> open) {
         Set<Object> met = new HashSet<>();
         for (int i = tried.done().nextClearBit(0);

@@ -94,9 +94,8 @@ final class RegisterCluster {
         return members;
     }
 
-    void send(int from, int to, int epoch, String key, Question question, @Nullable Object asker) {
-        written.add(
-                new Letter(Letter.kindOf(question), from, to, epoch, key, question, null, asker));
+    void send(int from, int to, int epoch, String key, Question request, @Nullable Object asker) {
+        written.add(new Letter(Letter.kindOf(request), from, to, epoch, key, request, null, asker));
     }
 
     /** The letters that were written since the last time. */
@@ -150,8 +149,8 @@ final class RegisterCluster {
     private record Told(int since, TreeMap<String, Register> registers) {}
 
     private void serve(RegisterNode node, Letter letter) {
-        Question question = letter.question();
-        if (question == null) {
+        Question request = letter.request();
+        if (request == null) {
             boolean mayTell =
                     node.partition.whole()
                             && !node.lacksAny()
@@ -162,18 +161,18 @@ final class RegisterCluster {
             }
             return;
         }
-        Answer answer = node.serve(letter.key(), question);
+        Answer answer = node.serve(letter.key(), request);
         boolean isAnswered =
-                !(question instanceof Question.Copy) && !(question instanceof Question.Drop);
+                !(request instanceof Question.Copy) && !(request instanceof Question.Drop);
         if (isAnswered) {
             written.add(
                     new Letter(
-                            Letter.kindOfAnswerTo(question),
+                            Letter.kindOfAnswerTo(request),
                             letter.to(),
                             letter.from(),
                             letter.epoch(),
                             letter.key(),
-                            question,
+                            request,
                             answer,
                             letter.asker()));
         }

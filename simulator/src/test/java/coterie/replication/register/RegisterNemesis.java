@@ -74,11 +74,11 @@ final class RegisterNemesis {
                     EnumSet.of(Kind.PREPARE, Kind.PROMISE, Kind.ACCEPT, Kind.VOTED));
         }
         if (chance(.7)) {
-            goOn(ask, promised);
+            proceed(ask, promised);
         }
     }
 
-    private void goOn(Ask ask, Set<Integer> promised) {
+    private void proceed(Ask ask, Set<Integer> promised) {
         proposer = ask.at();
         String key = ask.key();
         list = cluster.latest().lists().getFirst();
@@ -104,7 +104,7 @@ final class RegisterNemesis {
         if (chance(.6)) {
             for (int rival : rivals) {
                 for (Kind kind : List.of(Kind.ACCEPT, Kind.PREPARE)) {
-                    for (Letter letter : schedule.underWay(kind, rival)) {
+                    for (Letter letter : schedule.inProgress(kind, rival)) {
                         if (chance(.8)) {
                             schedule.deliver(letter, chance(.7) ? VOTING : NOTHING);
                         }
@@ -123,7 +123,7 @@ final class RegisterNemesis {
     /** One vote, which nobody else knows of. */
     private void voteOnce(String key, List<Integer> among) {
         List<Letter> accepts =
-                schedule.underWay(Kind.ACCEPT, proposer).stream()
+                schedule.inProgress(Kind.ACCEPT, proposer).stream()
                         .filter(letter -> among.contains(letter.to()))
                         .toList();
         if (accepts.isEmpty()) {
@@ -189,7 +189,7 @@ final class RegisterNemesis {
     private void crash() {
         if (chance(.3)) {
             victim = proposer;
-            List<Letter> accepts = schedule.underWay(Kind.ACCEPT, proposer);
+            List<Letter> accepts = schedule.inProgress(Kind.ACCEPT, proposer);
             if (!accepts.isEmpty()) {
                 schedule.deliver(schedule.oneOf(accepts), NOTHING);
             }
@@ -224,7 +224,7 @@ final class RegisterNemesis {
         schedule.byHalf(
                 new Ask(schedule.newName(), deleting, key, Wanted.Delete.DELETE),
                 new TreeSet<>(list));
-        schedule.underWay(Kind.ACCEPT, deleting).stream()
+        schedule.inProgress(Kind.ACCEPT, deleting).stream()
                 .filter(letter -> letter.to() == victim)
                 .reduce((_, last) -> last)
                 .ifPresent(letter -> schedule.deliver(letter, NOTHING));

@@ -39,24 +39,24 @@ final class RegisterNode {
         this.cluster = cluster;
         this.number = number;
         this.proposers = new NodeProposers(cluster, this, 1, rounds);
-        this.partition = PartitionState.founding(1, isMember ? Part.MEMBER : Part.NONE);
+        this.partition = PartitionState.initial(1, isMember ? Part.MEMBER : Part.NONE);
     }
 
     private boolean has(RegisterFault fault) {
         return cluster.fault == fault;
     }
 
-    /** Takes an answer to a question of this node's. */
+    /** Takes an answer to a request of this node's. */
     void take(Letter letter) {
         Answer answer = letter.answer();
-        Question question = letter.question();
-        if (letter.epoch() != epoch || question == null || answer == null) {
+        Question request = letter.request();
+        if (letter.epoch() != epoch || request == null || answer == null) {
             return;
         }
-        if (question instanceof Question.Hold(Ballot ballot)) {
+        if (request instanceof Question.Hold(Ballot ballot)) {
             holds(letter.from(), letter.key(), ballot, answer);
         } else {
-            proposers.take(letter, question, answer);
+            proposers.take(letter, request, answer);
         }
     }
 
@@ -68,8 +68,8 @@ final class RegisterNode {
         return new Acceptor(partition, registers.get(key), isSettled());
     }
 
-    private Answer store(String key, Acceptor acceptor, Question question) {
-        Answer answer = acceptor.answer(question);
+    private Answer store(String key, Acceptor acceptor, Question request) {
+        Answer answer = acceptor.answer(request);
         partition = acceptor.partition();
         Register after = acceptor.register();
         if (after == null) {
@@ -81,31 +81,31 @@ final class RegisterNode {
     }
 
     /** Answers as a replica, by the mistakes that are built in. */
-    Answer serve(String key, Question question) {
+    Answer serve(String key, Question request) {
         Register before = registers.get(key);
         if (has(RegisterFault.REUSE_BALLOT)
                 && before != null
-                && question instanceof Question.Prepare(Ballot asked)
+                && request instanceof Question.Prepare(Ballot asked)
                 && asked.equals(before.promised())) {
             registers.put(key, Forgetful.promised(before, Ballot.startOf(asked.epoch())));
         }
         if (has(RegisterFault.COPY_REFUSED)
                 && before != null
-                && question instanceof Question.Copy(Ballot copied, var _)
+                && request instanceof Question.Copy(Ballot copied, var _)
                 && before.promised().isAbove(copied)) {
             return new Answer.Holds(false);
         }
-        boolean mayRemove = question instanceof Question.Hold || question instanceof Question.Drop;
+        boolean mayRemove = request instanceof Question.Hold || request instanceof Question.Drop;
         if (mayRemove && before != null && has(RegisterFault.GC_TOKENS)) {
             registers.put(key, Forgetful.unguarded(before));
         }
         PartitionState was = partition;
-        if (question instanceof Question.Copy && has(RegisterFault.COPY_BELOW_FLOOR)) {
+        if (request instanceof Question.Copy && has(RegisterFault.COPY_BELOW_FLOOR)) {
             partition = Forgetful.floorless(was);
         }
-        Answer answer = store(key, acceptor(key), question);
+        Answer answer = store(key, acceptor(key), request);
         Register after = registers.get(key);
-        if (question instanceof Question.Copy) {
+        if (request instanceof Question.Copy) {
             if (has(RegisterFault.COPY_BELOW_FLOOR)) {
                 partition = was;
             }
@@ -113,15 +113,15 @@ final class RegisterNode {
                 registers.put(key, Forgetful.voted(after));
             }
         }
-        if (question instanceof Question.Drop && has(RegisterFault.GC_NO_FLOOR)) {
+        if (request instanceof Question.Drop && has(RegisterFault.GC_NO_FLOOR)) {
             partition = was;
         }
-        if (question instanceof Question.Hold(Ballot ballot)
+        if (request instanceof Question.Hold(Ballot ballot)
                 && after != null
                 && has(RegisterFault.GC_COPIES)) {
             return new Answer.Holds(partition.whole() && after.ballot().equals(ballot));
         }
-        if (question instanceof Question.Accept(Ballot ballot, var _, var _)
+        if (request instanceof Question.Accept(Ballot ballot, var _, var _)
                 && before != null
                 && before.ballot().equals(ballot)
                 && has(RegisterFault.ACK_AS_NEXT)) {
@@ -277,7 +277,7 @@ final class RegisterNode {
         boolean votes = has(RegisterFault.AMNESIAC_VOTES);
         partition =
                 votes
-                        ? PartitionState.founding(epoch, partition.part())
+                        ? PartitionState.initial(epoch, partition.part())
                         : Forgetful.unsure(partition);
         isBlank = !votes && !has(RegisterFault.AMNESIAC_EPOCH);
     }

@@ -38,7 +38,7 @@ final class RegisterSchedule {
     private final double lateShare;
     private final double lossShare;
     private final double doubledShare;
-    private final double patience;
+    private final double timeout;
     private final int requests;
     private long names;
 
@@ -59,7 +59,7 @@ final class RegisterSchedule {
         lateShare = random.nextInt(3) == 0 ? .05 : chance(.5) ? .15 : .3;
         doubledShare = chance(.5) ? .05 : 0;
         lossShare = random.nextInt(3) == 0 ? 0 : chance(.5) ? .05 : .15;
-        patience = random.nextInt(3) == 0 ? .3 : chance(.5) ? .6 : .9;
+        timeout = random.nextInt(3) == 0 ? .3 : chance(.5) ? .6 : .9;
         requests = oneOf(6, 9, 13) + (profile == Profile.BUSY ? 8 : 0);
     }
 
@@ -167,7 +167,7 @@ final class RegisterSchedule {
             Letter letter = late.remove(random.nextInt(late.size()));
             deliver(letter, NOTHING);
         } else if (!onTime.isEmpty()) {
-            int which = chance(patience) ? 0 : random.nextInt(onTime.size());
+            int which = chance(timeout) ? 0 : random.nextInt(onTime.size());
             Letter letter = onTime.remove(which);
             if (chance(doubledShare)) {
                 late.add(letter);
@@ -203,7 +203,7 @@ final class RegisterSchedule {
     }
 
     /** The letters that are on their way, of one kind and one sender. */
-    List<Letter> underWay(Kind kind, int from) {
+    List<Letter> inProgress(Kind kind, int from) {
         List<Letter> found = new ArrayList<>();
         for (List<Letter> letters : List.of(onTime, late)) {
             letters.stream()

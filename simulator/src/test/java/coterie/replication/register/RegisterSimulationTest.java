@@ -24,7 +24,7 @@ class RegisterSimulationTest {
     private static final int MANY_SEEDS = 8_000;
 
     /** As many seeds find each of the mistakes. */
-    private static final int MOST_SEEDS = 200_000;
+    private static final int MAX_SEEDS = 200_000;
 
     private static void run(Profile profile, Seeds seeds) {
         long answered = 0;
@@ -78,7 +78,7 @@ class RegisterSimulationTest {
     @ParameterizedTest
     @EnumSource(value = RegisterFault.class, names = "DEPARTED_SOURCE", mode = Mode.EXCLUDE)
     void everyMistakeIsFoundBySomeSeed(RegisterFault fault) {
-        assertThat(LongStream.range(0, MOST_SEEDS).filter(seed -> isFound(fault, seed)).findFirst())
+        assertThat(LongStream.range(0, MAX_SEEDS).filter(seed -> isFound(fault, seed)).findFirst())
                 .as("the first seed that finds that %s is not %d", fault, fault.seed())
                 .hasValue(fault.seed());
     }

@@ -30,7 +30,7 @@ class ExchangeTest {
     private static final VersionDigest ANY = new VersionDigest(1, 2);
     private static final int MANY = 300;
     private static final long AGES_MILLIS = 3_600_000;
-    private static final long ALMOST_OUT_OF_PATIENCE_MILLIS = 7_000;
+    private static final long ALMOST_OUT_OF_TIMEOUT_MILLIS = 7_000;
 
     private final Stage stage = new Stage(2, 8);
     private final PartitionId partition = stage.ring().partitioner().of(Stage.key(0));
@@ -113,7 +113,7 @@ class ExchangeTest {
     }
 
     @Test
-    void anAnswerOfAnotherKindToAQuestionForTreesIsGarbage() {
+    void anAnswerOfAnotherKindToARequestForTreesIsGarbage() {
         assertGarbage(message ->
                 message instanceof RepairReply.TreeDigests(var id, var epoch, _, _, _)
                         ? new RepairReply.Rehashed(id, epoch)
@@ -121,7 +121,7 @@ class ExchangeTest {
     }
 
     @Test
-    void anAnswerOfAnotherKindToAQuestionForVersionsIsGarbage() {
+    void anAnswerOfAnotherKindToARequestForVersionsIsGarbage() {
         assertGarbage(message ->
                 message instanceof RepairReply.Versions(var id, var epoch, _, _)
                         ? new RepairReply.Verified(id, epoch, true)
@@ -180,8 +180,8 @@ class ExchangeTest {
         List<Key> keys = keys(MANY);
         assertChangesNothing(
                 pages(page -> {
-                    stage.delayTwo(ALMOST_OUT_OF_PATIENCE_MILLIS);
-                    Key after = question(page).after();
+                    stage.delayTwo(ALMOST_OUT_OF_TIMEOUT_MILLIS);
+                    Key after = request(page).after();
                     return leadingTo(page, keys.get(after == null ? 0 : keys.indexOf(after) + 1));
                 }),
                 Ending.TIMED_OUT);
@@ -195,7 +195,7 @@ class ExchangeTest {
         List<Key> keys = keys(4 * Exchange.MAX_ABSENT);
         assertChangesNothing(
                 pages(page -> {
-                    Key after = question(page).after();
+                    Key after = request(page).after();
                     int first = after == null ? 0 : keys.indexOf(after) + 1;
                     int end = Math.min(first + RepairRequest.MAX_VERSIONS, keys.size());
                     List<Expected> invented =
@@ -253,7 +253,7 @@ class ExchangeTest {
     }
 
     @Test
-    void noMoreQuestionsForTreesAreUnderWayThanTheirBound() {
+    void noMoreRequestsForTreesAreInProgressThanTheirBound() {
         stage.storeAll(stage.two(), keys(MANY));
         long[] answered = new long[1];
         stage.distort(message -> {
@@ -298,7 +298,7 @@ class ExchangeTest {
         stage.pass(1_000);
     }
 
-    /** As a write under way, which has reached one of the two. */
+    /** As a write in progress, which has reached one of the two. */
     @Test
     void whatDiffersOnceIsNotRepaired() {
         stage.store(stage.two(), Stage.key(0), Stage.written(1));
@@ -339,9 +339,9 @@ class ExchangeTest {
                 .orElseThrow();
     }
 
-    private RepairRequest.LeafVersions question(RepairReply.Versions page) {
+    private RepairRequest.LeafVersions request(RepairReply.Versions page) {
         return stage.said(Stage.ONE, RepairRequest.LeafVersions.class).stream()
-                .filter(question -> question.id() == page.id())
+                .filter(request -> request.id() == page.id())
                 .findFirst()
                 .orElseThrow();
     }

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.function.IntUnaryOperator;
 import org.junit.jupiter.api.Test;
 
-/** How many keys are under way at a time, since their records share a backlog with requests. */
+/** How many keys are in progress at a time, since their records share a backlog with requests. */
 class KeyRepairsTest {
 
     private static final long LATE_MILLIS = 100;
@@ -24,31 +24,31 @@ class KeyRepairsTest {
 
     @Test
     void largeRecordsOfThePeerComeFewAtATime() {
-        assertThat(mostAtATime(stage.two(), 24, _ -> LARGE)).isEqualTo(4);
+        assertThat(maxAtATime(stage.two(), 24, _ -> LARGE)).isEqualTo(4);
     }
 
     @Test
     void largeRecordsOfItsOwnGoFewAtATime() {
-        assertThat(mostAtATime(stage.one(), 24, _ -> LARGE)).isEqualTo(4);
+        assertThat(maxAtATime(stage.one(), 24, _ -> LARGE)).isEqualTo(4);
     }
 
     @Test
     void aRecordThatIsLargerThanTheWindowGoesAlone() {
-        assertThat(mostAtATime(stage.two(), 3, _ -> 5 * LARGE)).isEqualTo(1);
+        assertThat(maxAtATime(stage.two(), 3, _ -> 5 * LARGE)).isEqualTo(1);
     }
 
     @Test
     void smallRecordsAmongLargeOnesLetFewMoreGo() {
-        assertThat(mostAtATime(stage.two(), 48, i -> i % 2 == 0 ? SMALL : LARGE)).isBetween(4L, 6L);
+        assertThat(maxAtATime(stage.two(), 48, i -> i % 2 == 0 ? SMALL : LARGE)).isBetween(4L, 6L);
     }
 
     @Test
     void smallRecordsGoManyAtATimeAlsoAfterALargeOne() {
-        assertThat(mostAtATime(stage.two(), 300, i -> i == 0 ? LARGE : SMALL)).isEqualTo(64);
+        assertThat(maxAtATime(stage.two(), 300, i -> i == 0 ? LARGE : SMALL)).isEqualTo(64);
     }
 
     /** Repairs keys that one node alone holds, with values of so many bytes by their place. */
-    private long mostAtATime(Stage.Actors holder, int count, IntUnaryOperator bytes) {
+    private long maxAtATime(Stage.Actors holder, int count, IntUnaryOperator bytes) {
         List<Key> keys = stage.keysOf(PartitionId.of(0), count);
         for (int i = 0; i < count; i++) {
             Content value = new Content("text/plain", new byte[bytes.applyAsInt(i)]);

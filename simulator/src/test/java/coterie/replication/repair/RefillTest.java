@@ -104,7 +104,7 @@ class RefillTest {
         assertThat(stage.count(Event.KEY_REPAIRED)).isEqualTo(KEYS / 10 * 9);
     }
 
-    /** As with its second peer, or where its folder was put back from a recent copy. */
+    /** As with its second peer, or where its directory was put back from a recent copy. */
     @Test
     void oneThatLacksLittleCopiesNothing() {
         IntPredicate few = place -> place % 10 == 0;
@@ -198,7 +198,7 @@ class RefillTest {
 
     /** A handover would ask again and again, and its node never finish leaving. */
     @Test
-    void aQuestionForMissingVersionsOnATinyBudgetIsAnsweredInTime() {
+    void aRequestForMissingVersionsOnATinyBudgetIsAnsweredInTime() {
         Stage stage = staged(48, _ -> true);
         List<Expected> versions =
                 keys(stage).stream()

@@ -30,7 +30,7 @@ class RepairLimitsTest {
     private static final int MANY = 1_000;
 
     @Test
-    void noMoreExchangesAreUnderWayThanTheirBound() {
+    void noMoreExchangesAreInProgressThanTheirBound() {
         Stage stage = new Stage(5, 32);
         assertThat(4 * 32).isGreaterThan(AntiEntropy.MAX_EXCHANGES);
         stage.distort(_ -> null);
@@ -73,7 +73,7 @@ class RepairLimitsTest {
 
         List<PartitionId> letOn = partitionsListed(stage);
         assertThat(stage.said(Stage.ONE, RepairRequest.TreeNode.class))
-                .filteredOn(question -> !letOn.contains(question.partition()))
+                .filteredOn(request -> !letOn.contains(request.partition()))
                 .extracting(RepairRequest.TreeNode::level)
                 .containsExactly(0, 0, 0, 0);
     }
@@ -173,7 +173,7 @@ class RepairLimitsTest {
         missAll(stage, keys);
         assertThat(stage.count(Event.HINT_MISSED)).isEqualTo(1);
 
-        stage.pass(HintKeeping.NOTE_PATIENCE_NANOS / 1_000_000);
+        stage.pass(HintKeeping.NOTE_TIMEOUT_NANOS / 1_000_000);
         missOne(stage, keys.getFirst());
         assertThat(stage.count(Event.HINT_MISSED)).isEqualTo(2);
         assertThat(stage.one().engine().owed()).hasSize(1);

@@ -27,7 +27,7 @@ class ScrubTest {
     /** 2 MiB take half a second at the most that it reads, and 16 at the least. */
     @ParameterizedTest
     @CsvSource({"0, 0, 2", "1000, 15, 18"})
-    void itHoldsBackWhileClientsKeepTheShardBusy(int requests, int leastSeconds, int mostSeconds) {
+    void itHoldsBackWhileClientsKeepTheShardBusy(int requests, int minSeconds, int maxSeconds) {
         Stage stage = new Stage(2, 4);
         for (int i = 0; i < KEYS; i++) {
             stage.store(
@@ -51,7 +51,7 @@ class ScrubTest {
         }
 
         assertThat(scrub.status().records()).isEqualTo(KEYS);
-        assertThat(seconds).isBetween(leastSeconds, mostSeconds);
+        assertThat(seconds).isBetween(minSeconds, maxSeconds);
     }
 
     private static void second(Stage stage, int requests) {

@@ -55,12 +55,12 @@ class TransferSourceTest {
                 .orElseThrow();
     }
 
-    private int leastCopies() {
+    private int minCopies() {
         return troupe.next().preferenceList(PARTITION, MOST).primaries().indexOf(N4) + 1;
     }
 
-    private RepairRequest<?> fetch(int leastCopies, @Nullable Key after) {
-        return new RepairRequest.FetchRecords(7, epoch(), PARTITION, leastCopies, MOST, after);
+    private RepairRequest<?> fetch(int minCopies, @Nullable Key after) {
+        return new RepairRequest.FetchRecords(7, epoch(), PARTITION, minCopies, MOST, after);
     }
 
     private static Key keyOf(Troupe troupe, PartitionId partition) {
@@ -75,14 +75,13 @@ class TransferSourceTest {
     void aNewReplicaGetsTheRecordsThatItIsToHoldAndNoOthers() {
         begin();
         Key key = keyOf(troupe, PARTITION);
-        troupe.store("n1", key, Stage.written(1), leastCopies());
+        troupe.store("n1", key, Stage.written(1), minCopies());
 
-        RepairReply.Records records = (RepairReply.Records) ask("n4", fetch(leastCopies(), null));
+        RepairReply.Records records = (RepairReply.Records) ask("n4", fetch(minCopies(), null));
 
         assertThat(records.records())
                 .containsExactly(
-                        new RepairReply.Copy(
-                                key, new SharedRecord(Stage.written(1), leastCopies())));
+                        new RepairReply.Copy(key, new SharedRecord(Stage.written(1), minCopies())));
         assertThat(records.resumeAfter()).isNull();
     }
 
@@ -92,8 +91,7 @@ class TransferSourceTest {
         Key key = keyOf(troupe, PARTITION);
         troupe.store("n1", key, Stage.written(1), MOST);
         RepairRequest<?> fetch =
-                new RepairRequest.FetchRecords(
-                        7, epoch(), PARTITION, leastCopies(), MOST - 1, null);
+                new RepairRequest.FetchRecords(7, epoch(), PARTITION, minCopies(), MOST - 1, null);
 
         assertThat(((RepairReply.Records) ask("n4", fetch)).records()).isEmpty();
     }
@@ -103,8 +101,8 @@ class TransferSourceTest {
         int common = commonCopies();
 
         assertThat(ask("n2", fetch(common, null))).isInstanceOf(RepairReply.Records.class);
-        assertRefused(ask("n2", fetch(common - 1, null)));
-        assertRefused(ask("stranger", fetch(common, null)));
+        assertRejected(ask("n2", fetch(common - 1, null)));
+        assertRejected(ask("stranger", fetch(common, null)));
     }
 
     /** Of n1 and n2. */
@@ -134,21 +132,21 @@ class TransferSourceTest {
 
     @Test
     void aNewReplicaGetsRecordsOnlyInTheFirstStepOfItsChange() {
-        assertRefused(ask("n2", fetch(1, null)));
+        assertRejected(ask("n2", fetch(1, null)));
         begin();
         troupe.advance();
-        assertRefused(ask("n4", fetch(leastCopies(), null)));
+        assertRejected(ask("n4", fetch(minCopies(), null)));
         troupe.cancel();
-        assertRefused(ask("n4", fetch(leastCopies(), null)));
+        assertRejected(ask("n4", fetch(minCopies(), null)));
     }
 
     @Test
     void whoIsToHoldOtherRecordsGetsNone() {
         begin();
 
-        assertRefused(ask("n4", fetch(leastCopies() + 1, null)));
-        assertRefused(ask("stranger", fetch(leastCopies(), null)));
-        assertRefused(ask("n4", fetch(leastCopies(), keyOf(troupe, new PartitionId(4)))));
+        assertRejected(ask("n4", fetch(minCopies() + 1, null)));
+        assertRejected(ask("stranger", fetch(minCopies(), null)));
+        assertRejected(ask("n4", fetch(minCopies(), keyOf(troupe, new PartitionId(4)))));
         assertThat(troupe.count(Event.EXCHANGE_REFUSED)).isEqualTo(3);
     }
 
@@ -166,7 +164,7 @@ class TransferSourceTest {
     }
 
     @Test
-    void asManyVersionsAsOneQuestionMayHoldAreLookedUp() {
+    void asManyVersionsAsOneRequestMayHoldAreLookedUp() {
         Key held = keyOf(troupe, PARTITION);
         Expected none = new Expected(held, VersionDigest.NONE);
         List<Expected> versions = new ArrayList<>();
@@ -185,16 +183,16 @@ class TransferSourceTest {
 
     @ParameterizedTest
     @CsvSource({"stranger, 3", "n2, 4", "n2, 4000"})
-    void nonsenseAboutVersionsIsRefused(String from, int partition) {
+    void nonsenseAboutVersionsIsRejected(String from, int partition) {
         Expected version = new Expected(keyOf(troupe, PARTITION), VersionDigest.NONE);
 
-        assertRefused(ask(from, find(new PartitionId(partition), List.of(version))));
+        assertRejected(ask(from, find(new PartitionId(partition), List.of(version))));
     }
 
-    private static void assertRefused(Reply reply) {
+    private static void assertRejected(Reply reply) {
         assertThat(reply)
                 .isInstanceOf(Reply.Refused.class)
-                .extracting(refused -> ((Reply.Refused) refused).reason())
+                .extracting(rejected -> ((Reply.Refused) rejected).reason())
                 .isEqualTo(Reply.Reason.MISDIRECTED);
     }
 }

@@ -17,7 +17,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What a replica takes of what others bring it or leave with it, and what it refuses. */
+/** What a replica takes of what others bring it or leave with it, and what it rejects. */
 class ReplicaTest {
 
     private static final Epoch OTHER_EPOCH = new Epoch(99);
@@ -35,24 +35,24 @@ class ReplicaTest {
     }
 
     @Test
-    void refusesAHintOfFewerCopiesThanItsPlaceInTheListIsFor() {
+    void rejectsAHintOfFewerCopiesThanItsPlaceInTheListIsFor() {
         stage.one().shard().serve(Stage.TWO, delivery(keyOf(Stage.ONE, 3), Stage.EPOCH));
 
-        assertRefused(Reason.MISDIRECTED);
+        assertRejected(Reason.MISDIRECTED);
     }
 
     @Test
-    void refusesAHintOfAPartitionThatItDoesNotHold() {
+    void rejectsAHintOfAPartitionThatItDoesNotHold() {
         stage.one().shard().serve(Stage.TWO, delivery(keyOf(Stage.ONE, false), Stage.EPOCH));
 
-        assertRefused(Reason.MISDIRECTED);
+        assertRejected(Reason.MISDIRECTED);
     }
 
     @Test
     void saysThatTheRingMayBeToBlameWhereAHintOfANeighbouringEpochIsNotForIt() {
         stage.one().shard().serve(Stage.TWO, delivery(keyOf(Stage.ONE, false), OTHER_EPOCH));
 
-        assertRefused(Reason.OTHER_EPOCH);
+        assertRejected(Reason.OTHER_EPOCH);
     }
 
     @Test
@@ -68,7 +68,7 @@ class ReplicaTest {
     void keepsNoHintForANodeThatDoesNotHoldThePartition() {
         stage.one().shard().serve(Stage.TWO, write(keyOf(Stage.TWO, false), Stage.TWO));
 
-        assertRefused(Reason.MISDIRECTED);
+        assertRejected(Reason.MISDIRECTED);
     }
 
     @Test
@@ -76,14 +76,14 @@ class ReplicaTest {
         NodeId stranger = new NodeId("stranger");
         stage.one().shard().serve(Stage.TWO, write(keyOf(Stage.TWO, true), stranger));
 
-        assertRefused(Reason.MISDIRECTED);
+        assertRejected(Reason.MISDIRECTED);
     }
 
     @Test
     void takesNoHintForItselfOfAPartitionThatItDoesNotHold() {
         stage.one().shard().serve(Stage.TWO, write(keyOf(Stage.ONE, false), Stage.ONE));
 
-        assertRefused(Reason.MISDIRECTED);
+        assertRejected(Reason.MISDIRECTED);
     }
 
     @Test
@@ -101,10 +101,10 @@ class ReplicaTest {
                                 Stage.TWO,
                                 TIMEOUT_MILLIS));
 
-        assertRefused(Reason.OTHER_EPOCH);
+        assertRejected(Reason.OTHER_EPOCH);
     }
 
-    private void assertRefused(Reason reason) {
+    private void assertRejected(Reason reason) {
         stage.pass(100);
         assertThat(stage.said(Stage.ONE, Reply.class))
                 .containsExactly(new Reply.Refused(1, Stage.EPOCH, reason));

@@ -71,7 +71,7 @@ class DigestReadTest {
     }
 
     @Test
-    void aNewerOneSendsItWithoutASecondQuestion() {
+    void aNewerOneSendsItWithoutASecondRequest() {
         Siblings newer = written(2, 1);
 
         assertThat(((ReadOutcome.Read) readWhereTheOtherHolds(newer)).siblings()).isEqualTo(newer);

@@ -189,17 +189,17 @@ class ListingTest {
         copiesAre(1);
         store("n1", "n2", "n3");
         int[] refusals = {0};
-        NODES.forEach(node -> troupe.shard(node).refuseReads(() -> refusals[0]++ % 5 != 4));
+        NODES.forEach(node -> troupe.shard(node).rejectReads(() -> refusals[0]++ % 5 != 4));
 
         assertThat(listed("n1", null)).isEqualTo(KEYS);
         assertThat(refusals[0]).isGreaterThan(NODES.size());
     }
 
-    /** One whose disk has failed refuses for good. */
+    /** One whose disk has failed rejects permanently. */
     @Test
     void aReplicaThatStaysOverloadedIsPassedOver() {
         store("n1", "n2", "n3");
-        troupe.shard("n1").refuseReads(() -> true);
+        troupe.shard("n1").rejectReads(() -> true);
 
         assertThat(listed("n1", null)).isEqualTo(KEYS);
         assertThat(listed("n2", Count.Word.QUORUM)).isEqualTo(KEYS);

@@ -35,7 +35,7 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Requests of n1 that are under way while n5 joins n1 to n4. */
+/** Requests of n1 that are in progress while n5 joins n1 to n4. */
 class RequestsAcrossEpochsTest {
 
     private static final NodeId JOINER = new NodeId("n5");
@@ -168,7 +168,7 @@ class RequestsAcrossEpochsTest {
     }
 
     @Test
-    void aWriteThatIsRefusedForItsEpochIsSentAgainAsItIsOnceTheRingHasCome() {
+    void aWriteThatIsRejectedForItsEpochIsSentAgainAsItIsOnceTheRingHasCome() {
         put();
         Request.Replicate first = sentTo(leaver()).getLast();
         shard.take(leaver(), new Reply.Refused(first.id(), switched.epoch(), Reason.OTHER_EPOCH));
@@ -187,7 +187,7 @@ class RequestsAcrossEpochsTest {
     }
 
     @Test
-    void aWriteThatIsRefusedForARingThatHasComeMeanwhileIsSentAgainAtOnce() {
+    void aWriteThatIsRejectedForARingThatHasComeMeanwhileIsSentAgainAtOnce() {
         put();
         Request.Replicate first = sentTo(leaver()).getLast();
         adopt(begun);

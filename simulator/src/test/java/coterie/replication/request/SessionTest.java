@@ -171,7 +171,7 @@ class SessionTest {
         AgreedState agreed = troupe.node("n1").agreed();
         BucketProperties two = agreed.bucket("b").after(CopyCounts.NONE);
         AgreedState mixed =
-                AgreedState.founding(troupe.membership().ring())
+                AgreedState.initial(troupe.membership().ring())
                         .apply(new Command.SetBucket("b", two))
                         .state();
         Command forget = new Command.SetBucket("b", two, true);

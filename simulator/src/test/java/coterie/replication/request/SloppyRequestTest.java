@@ -49,8 +49,7 @@ import org.junit.jupiter.api.Test;
 class SloppyRequestTest {
 
     private static final long TIMEOUT_NANOS = 5_000_000_000L;
-    private static final long PATIENCE_MILLIS =
-            Latencies.MOST_SILENCE_NANOS / VirtualTime.MILLI + 10;
+    private static final long TIMEOUT_MILLIS = Latencies.MAX_SILENCE_NANOS / VirtualTime.MILLI + 10;
 
     private final Stage stage = new Stage(6, 64);
     private final Shard shard = stage.one().shard();
@@ -126,12 +125,12 @@ class SloppyRequestTest {
 
     /** What the node was asked last, once by the ring in force. */
     private Request.Read asked(NodeId node) {
-        List<Request.Read> questions =
+        List<Request.Read> requests =
                 stage.saidTo(node, Request.Read.class).stream()
                         .filter(read -> read.epoch().equals(shard.context().epoch()))
                         .toList();
-        assertThat(questions).as("asked of %s", node).hasSize(1);
-        return questions.getFirst();
+        assertThat(requests).as("asked of %s", node).hasSize(1);
+        return requests.getFirst();
     }
 
     private void answers(NodeId node) {
@@ -290,7 +289,7 @@ class SloppyRequestTest {
     void aSilentPrimaryMayStillAnswerWhenAllWhoStoodInForItHaveFailed() {
         readsFromAll();
         answers(leaver);
-        stage.pass(PATIENCE_MILLIS);
+        stage.pass(TIMEOUT_MILLIS);
         fails(fallback);
         fails(second);
         fails(third);
@@ -304,7 +303,7 @@ class SloppyRequestTest {
     @Test
     void aSilentPrimaryIsNotWaitedForWhereOthersSufficeThoughTheyAreNotSure() {
         reads(Count.Word.QUORUM, null);
-        stage.pass(PATIENCE_MILLIS);
+        stage.pass(TIMEOUT_MILLIS);
         answers(leaver, false);
         fails(fallback);
         fails(second);
@@ -351,7 +350,7 @@ class SloppyRequestTest {
     /** This node has no record, the other primaries are slow, and a fallback has none either. */
     private void anEmptyFallbackRespondsFirst() {
         reads(Count.Word.QUORUM, null);
-        stage.pass(PATIENCE_MILLIS);
+        stage.pass(TIMEOUT_MILLIS);
         answers(fallback);
         assertThat(read).isEmpty();
     }
@@ -370,7 +369,7 @@ class SloppyRequestTest {
     @Test
     void anEmptyFallbackThatClaimsAContextDecidesTheRead() {
         reads(Count.Word.QUORUM, null);
-        stage.pass(PATIENCE_MILLIS);
+        stage.pass(TIMEOUT_MILLIS);
 
         answers(fallback, Siblings.of(Stage.written(1).context(), List.of()), true);
 
@@ -401,7 +400,7 @@ class SloppyRequestTest {
     @Test
     void aFallbackThatHasTheValueCountsAtOnce() {
         reads(Count.Word.QUORUM, null);
-        stage.pass(PATIENCE_MILLIS);
+        stage.pass(TIMEOUT_MILLIS);
 
         answers(fallback, Stage.written(1), true);
 

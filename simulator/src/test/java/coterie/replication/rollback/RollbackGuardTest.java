@@ -94,7 +94,7 @@ class RollbackGuardTest {
                 Epoch.FIRST, name, marks, 0, name == SELF ? VirtualTime.WALL_MILLIS : 0);
     }
 
-    private static Remember question() {
+    private static Remember request() {
         return life(0, 0);
     }
 
@@ -106,7 +106,7 @@ class RollbackGuardTest {
     void aNodeWhoseDiskIsFullSaysWhatItRemembers() {
         RollbackGuard guard = started(Lives.NONE.with(PEER, new Life(5, 3, 0, 0)));
 
-        guard.received(PEER, question());
+        guard.received(PEER, request());
 
         assertThat(said).containsExactly(remembered(5, 3));
     }
@@ -118,7 +118,7 @@ class RollbackGuardTest {
         guard.connected(PEER);
         guard.received(PEER, remembered(5, 3));
 
-        assertThat(said).containsExactly(question());
+        assertThat(said).containsExactly(request());
         assertThat(unforgotten).hasSize(1);
     }
 
@@ -214,11 +214,11 @@ class RollbackGuardTest {
     @Test
     void aMemberThatMissedMoreLivesThanAreKeptAccusesNobody() {
         Lives lives = Lives.NONE;
-        for (int life = 1; life <= Lives.MOST_OWN + 1; life++) {
+        for (int life = 1; life <= Lives.MAX_OWN + 1; life++) {
             lives = lives.with(new Life(life, 0, 0, life));
         }
 
-        assertThat(lives.own()).hasSize(Lives.MOST_OWN);
+        assertThat(lives.own()).hasSize(Lives.MAX_OWN);
         assertThat(lives.include(new Life(1, 0, 0, 1))).isTrue();
         assertThat(lives.include(new Life(1_000, 0, 0, 2))).isFalse();
     }

@@ -38,7 +38,7 @@ class BackgroundBudgetTest {
         }
         assertThat(waits).isBetween(99, 101);
         assertThat(clock.nanos())
-                .isBetween(10 * SECOND, 10 * SECOND + BackgroundBudget.LEAST_WAIT_NANOS);
+                .isBetween(10 * SECOND, 10 * SECOND + BackgroundBudget.MIN_WAIT_NANOS);
     }
 
     @Test

@@ -42,13 +42,13 @@ class ForwardedRequestsTest {
     }
 
     @Test
-    void aDuplicateOfAWriteUnderWayWaitsForItsAnswer() {
-        List<Consumer<Reply>> underWay = new ArrayList<>();
-        forward(1, underWay::add);
-        forward(1, underWay::add);
+    void aDuplicateOfAWriteInProgressWaitsForItsAnswer() {
+        List<Consumer<Reply>> inProgress = new ArrayList<>();
+        forward(1, inProgress::add);
+        forward(1, inProgress::add);
         assertThat(answers).isEmpty();
 
-        underWay.getFirst().accept(FIRST);
+        inProgress.getFirst().accept(FIRST);
 
         assertThat(answers).containsExactly(FIRST);
         assertThat(events).containsExactly(Map.entry(Event.FORWARD_JOINED, 1));

@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Small requests for a large record at n1, while n2 is silent. */
 class HeldRecordsTest {
     private static final Key KEY = Stage.key(1);
-    private static final int RECORD_BYTES = (int) HeldRecords.LEAST_COUNTED_BYTES;
+    private static final int RECORD_BYTES = (int) HeldRecords.MIN_COUNTED_BYTES;
     private static final long TIMEOUT_NANOS = 1_000_000_000L;
     private static final long BEYOND_TIMEOUT_MILLIS = 2_000;
 

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * A node that crashes writes on as another actor, which adds an entry to the context of each key.
- * The key's replicas are n1, n2 and n3; staged nodes keep one idle entry for good.
+ * The key's replicas are n1, n2 and n3; staged nodes keep one idle entry permanently.
  */
 class ContextLengthTest {
 

@@ -24,7 +24,7 @@ class ExchangePartnerTest {
     private final Transcript cluster = new Transcript(3, false);
 
     @Test
-    void refusesWhatMakesNoSenseAndChangesNothing() {
+    void rejectsWhatMakesNoSenseAndChangesNothing() {
         cluster.write("n1", "a", 3, 3);
         cluster.rest();
         Key elsewhere = Key.of("b0", "k1".getBytes(StandardCharsets.UTF_8));

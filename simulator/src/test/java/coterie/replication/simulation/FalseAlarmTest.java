@@ -50,10 +50,10 @@ class FalseAlarmTest {
                     Narrator.SILENT);
     private final Chronicle chronicle = cluster.chronicle();
     private final AgreedState afterFirstEntry = chronicle.latest().apply(LEAVE).state();
-    private final StateDisk disk = cluster.machine(N1).agreement();
-    private final DurableState founding = cluster.logs().read(disk.found());
+    private final StateDisk disk = cluster.machine(N1).metadataLog();
+    private final DurableState initial = cluster.logs().read(disk.found());
     private final DurableState withEntry =
-            founding.with(new Persist.Chosen(LogSlot.FIRST, FIRST_ENTRY));
+            initial.with(new Persist.Chosen(LogSlot.FIRST, FIRST_ENTRY));
 
     private void saveSnapshotOfFirstSlot() {
         Bytes state = Bytes.copyOf(AgreedCodec.encode(afterFirstEntry));
@@ -91,8 +91,8 @@ class FalseAlarmTest {
         Ballot ballot = new Ballot(1, N1);
         AcceptorState voted =
                 new AcceptorState(ballot, new Vote(LogSlot.FIRST, ballot, FIRST_ENTRY));
-        chronicle.saved(N1, founding.with(new Persist.Voted(voted)));
-        chronicle.saved(N2, founding.with(new Persist.Voted(voted)));
+        chronicle.saved(N1, initial.with(new Persist.Voted(voted)));
+        chronicle.saved(N2, initial.with(new Persist.Voted(voted)));
 
         saveSnapshotOfFirstSlot();
 

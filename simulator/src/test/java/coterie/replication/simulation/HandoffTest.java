@@ -108,8 +108,8 @@ class HandoffTest {
 
     /**
      * A collection is proven only after every member has said that it keeps no hint from before. So
-     * this hint is planted, as if the fallback's folder had been copied back from an older day: the
-     * last line of defence is that an expired hint goes nowhere.
+     * this hint is planted, as if the fallback's directory had been copied back from an older day:
+     * the last line of defence is that an expired hint goes nowhere.
      */
     @Test
     void anExpiredHintOfAValueWhoseTombstoneWasCollectedIsDiscarded() {

@@ -8,10 +8,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What a read repairs after its answer, and how much of that may be under way. */
+/** What a read repairs after its answer, and how much of that may be in progress. */
 class ReadRepairTest {
 
-    /** The most repairs of a shard under way. */
+    /** The most repairs of a shard in progress. */
     private static final int MAX_IN_FLIGHT = 256;
 
     /** The most requests of a shard that wait for late replies. */

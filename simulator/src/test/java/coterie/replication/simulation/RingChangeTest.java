@@ -250,7 +250,7 @@ class RingChangeTest {
     @MethodSource("changes")
     void clocksGainAndLoseWithinTheBoundWhileALeaseHolderIsCutOff(String what) {
         play(
-                Turnover.MOST_DRIFT_MILLIONTHS,
+                Turnover.MAX_DRIFT_MILLIONTHS,
                 director -> {
                     director.atEachEpoch(_ ->
                             director.cutOff(List.of(director.anyBut(director.leader())), 4_000));

@@ -57,7 +57,7 @@ final class Scribe implements Narrator {
         this.schedule = schedule;
     }
 
-    /** A question is known by who asked it. */
+    /** A request is known by who asked it. */
     private record Question(NodeId asker, long id) implements Comparable<Question> {
         @Override
         public int compareTo(Question other) {
@@ -162,7 +162,7 @@ final class Scribe implements Narrator {
             case Change.Remove _ -> line(node.value(), "removes " + key);
             case Change.Differs _ -> line(node.value(), "leaves " + key + " as it is");
             case Change.Dropped _ -> line(node.value(), "drops a hint of " + key);
-            case Change.Refuse refusal -> line(node.value(), "refuses " + refusal);
+            case Change.Refuse rejection -> line(node.value(), "refuses " + rejection);
         }
     }
 
@@ -172,7 +172,7 @@ final class Scribe implements Narrator {
                 node.value(),
                 switch (outcome) {
                     case UpdateOutcome.Durable _ -> "synced " + key;
-                    case UpdateOutcome.Refused refused -> "refused " + refused.reason();
+                    case UpdateOutcome.Refused rejection -> "refused " + rejection.reason();
                     case UpdateOutcome.Rejected rejected -> "rejected " + rejected.cause();
                     case UpdateOutcome.Failed _ -> "failed to sync " + key;
                 });

@@ -83,7 +83,7 @@ final class Shorthand {
             case Request.Probe _ -> "Probe";
             case ReportRequest report -> "Report " + report.topic();
             case RegisterRequest.Ask ask ->
-                    ask.question().getClass().getSimpleName() + " " + ask.key();
+                    ask.request().getClass().getSimpleName() + " " + ask.key();
             case RegisterRequest.Compare compare -> "compare " + compare.ballots();
             case RegisterReply.Behind behind -> "behind in " + behind.keys();
             case RegisterRequest.Fetch fetch -> "Fetch of " + fetch.partition();
@@ -116,7 +116,7 @@ final class Shorthand {
             case Remember _ -> "Remember";
             case Remembered _ -> "Remembered";
             case RepairReply repair -> of(repair);
-            case Reply.Refused refused -> "Refused " + refused.reason();
+            case Reply.Refused rejected -> "Refused " + rejected.reason();
         };
     }
 
@@ -198,7 +198,7 @@ final class Shorthand {
         return switch (outcome) {
             case WriteOutcome.Written written ->
                     "Written " + of(written.context()) + of(written.evidence(), "W");
-            case WriteOutcome.Refused refused -> "Refused " + refused.reason();
+            case WriteOutcome.Refused rejected -> "Refused " + rejected.reason();
             case Failure failure -> of(failure);
         };
     }

@@ -21,7 +21,7 @@ class SilentNodeTest {
     /** What a request takes that waits for nobody who is silent, and some more. */
     private static final int SOON_MILLIS = 30;
 
-    private static final int PATIENCE_MILLIS = 550;
+    private static final int TIMEOUT_MILLIS = 550;
 
     private final Transcript cluster = new Transcript(5);
 
@@ -59,7 +59,7 @@ class SilentNodeTest {
         cluster.stall("n3", STILL_MILLIS);
 
         cluster.sloppyWrite("n5", "a", 3, 1);
-        cluster.pass(PATIENCE_MILLIS);
+        cluster.pass(TIMEOUT_MILLIS);
 
         assertThat(cluster.served()).isEqualTo(1);
         assertThat(cluster.count(Event.WRITE_COORDINATED_BY_FALLBACK)).isEqualTo(1);
@@ -71,7 +71,7 @@ class SilentNodeTest {
         cluster.rest();
         cluster.stall("n3", STILL_MILLIS);
         cluster.sloppyWrite("n1", "a", 3, 3);
-        cluster.pass(PATIENCE_MILLIS);
+        cluster.pass(TIMEOUT_MILLIS);
 
         for (int i = 0; i < 20; i++) {
             String value = "b" + i;
@@ -91,7 +91,7 @@ class SilentNodeTest {
                 new ListRequest(cluster.key().bucket(), new byte[0], null, 10, 3_000_000_000L);
 
         cluster.process("n5").node().list(request, listed::add);
-        cluster.pass(2 * PATIENCE_MILLIS + 200);
+        cluster.pass(2 * TIMEOUT_MILLIS + 200);
 
         assertThat(listed)
                 .singleElement()

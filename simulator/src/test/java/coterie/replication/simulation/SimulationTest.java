@@ -15,9 +15,9 @@ class SimulationTest {
     private static final int QUIET_SEEDS = 10;
 
     /** The most requests of a hundred that fail, in trouble and without. */
-    private static final int MOST_FAILED = 50;
+    private static final int MAX_FAILED = 50;
 
-    private static final int MOST_FAILED_IN_QUIET = 5;
+    private static final int MAX_FAILED_IN_QUIET = 5;
     private static final int LONG_SEEDS = 2_000;
 
     @ParameterizedTest(name = "{0} shards")
@@ -47,7 +47,7 @@ class SimulationTest {
             answered += once.answered();
             failed += once.failed();
         }
-        assertThat(100 * failed / answered).isLessThan(MOST_FAILED);
+        assertThat(100 * failed / answered).isLessThan(MAX_FAILED);
     }
 
     @Test
@@ -61,7 +61,7 @@ class SimulationTest {
             assertThat(result.events()).isGreaterThan(1_000);
             assertThat(100 * result.failed() / result.answered())
                     .as("seed %d", seed)
-                    .isLessThan(MOST_FAILED_IN_QUIET);
+                    .isLessThan(MAX_FAILED_IN_QUIET);
         }
     }
 

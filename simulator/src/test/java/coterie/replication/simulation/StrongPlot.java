@@ -27,7 +27,7 @@ final class StrongPlot {
     private static final long TURN_NANOS = 1_000 * Scenario.MILLIS;
 
     /** For so many turns in a row the operator sees a loss before it is accepted. */
-    private static final int PATIENCE_TURNS = 30;
+    private static final int TIMEOUT_TURNS = 30;
 
     private static final int LAST_TURNS = 200;
 
@@ -105,7 +105,7 @@ final class StrongPlot {
                 status.lostPartitions() + status.unrepairedKeys() > 0
                         && !cluster.network().hasCuts();
         lossTurns = seesLoss ? lossTurns + 1 : 0;
-        if (lossTurns >= PATIENCE_TURNS) {
+        if (lossTurns >= TIMEOUT_TURNS) {
             lossTurns = 0;
             beforeLoss = beforeLoss == null ? violations() : beforeLoss;
             cluster.servers()
@@ -161,7 +161,7 @@ final class StrongPlot {
         cluster.targets().stream()
                 .filter(node -> cluster.machine(node).hasLostSince(0))
                 .forEach(damaged::add);
-        if (hasAcceptedLoss() && damaged.size() < 2 && cluster.leastReplicas() > 2) {
+        if (hasAcceptedLoss() && damaged.size() < 2 && cluster.minReplicas() > 2) {
             wrong.add("a loss had to be accepted, though only " + damaged + " lost something");
         }
         wrong.addAll(beforeLoss == null ? violations() : beforeLoss);

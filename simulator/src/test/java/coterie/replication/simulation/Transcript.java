@@ -93,7 +93,7 @@ final class Transcript {
         schedule.time().pass(millis);
     }
 
-    /** Lets time pass until nothing is under way any more: connections, too, are back by then. */
+    /** Lets time pass until nothing is in progress any more: connections, too, are back by then. */
     void rest() {
         pass(5_000);
     }

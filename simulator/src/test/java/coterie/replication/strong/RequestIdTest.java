@@ -51,7 +51,7 @@ class RequestIdTest {
     }
 
     @Test
-    void anotherWriteOfTheKeyUnderTheSameIdIsRefused() {
+    void anotherWriteOfTheKeyUnderTheSameIdIsRejected() {
         assertThat(ask(troupe, "n1", "k", write("one", "a")))
                 .isInstanceOf(StrongOutcome.Changed.class);
 

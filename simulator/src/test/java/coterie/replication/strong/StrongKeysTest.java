@@ -211,7 +211,7 @@ class StrongKeysTest {
     }
 
     @Test
-    void aSecondWriteTakesOneRoundAndAReadOneQuestion() {
+    void aSecondWriteTakesOneRoundAndAReadOneRequest() {
         String proposer = StrongTroupe.primaries(troupe, "k").getFirst();
         StrongTroupe.change(troupe, proposer, "k", "one");
         StrongTroupe.change(troupe, proposer, "k", "two");
@@ -219,7 +219,7 @@ class StrongKeysTest {
 
         assertThat(troupe.count(Event.STRONG_PREPARE)).isOne();
         assertThat(troupe.said(proposer, RegisterRequest.Ask.class))
-                .extracting(RegisterRequest.Ask::question)
+                .extracting(RegisterRequest.Ask::request)
                 .hasSize(2 + 2 + 2 + 1)
                 .endsWith(Question.Read.OUTLINE);
     }
@@ -242,7 +242,7 @@ class StrongKeysTest {
 
     private List<Question.Accept> accepts(String proposer) {
         return troupe.said(proposer, RegisterRequest.Ask.class).stream()
-                .map(RegisterRequest.Ask::question)
+                .map(RegisterRequest.Ask::request)
                 .filter(Question.Accept.class::isInstance)
                 .map(Question.Accept.class::cast)
                 .toList();

@@ -193,12 +193,12 @@ class StrongListingTest {
                 });
         change(troupe, "n1", "e", "v");
 
-        int before = questions();
+        int before = requests();
         assertThat(StrongTroupe.listed(troupe, "n1", "", 1)).containsExactly("e");
-        assertThat(questions() - before).isLessThan(100);
+        assertThat(requests() - before).isLessThan(100);
     }
 
-    private int questions() {
+    private int requests() {
         return troupe.said("n1", ListRegisters.class).size();
     }
 

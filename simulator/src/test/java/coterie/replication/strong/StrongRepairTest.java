@@ -212,7 +212,7 @@ class StrongRepairTest {
     }
 
     @Test
-    void anOldFolderThatNoMemberHasAnsweredYetCountsInNoQuorum() {
+    void anOldDirectoryThatNoMemberHasAnsweredYetCountsInNoQuorum() {
         change(troupe, "n1", "k", "old");
         troupe.stop("n1");
         Troupe.Folder backup = troupe.copy("n1");
@@ -252,7 +252,7 @@ class StrongRepairTest {
     }
 
     @Test
-    void whatOnlyAnOldFolderHoldsIsSalvaged() {
+    void whatOnlyAnOldDirectoryHoldsIsSalvaged() {
         change(troupe, "n1", "k", "old");
         troupe.stop("n1");
         Troupe.Folder backup = troupe.copy("n1");
@@ -302,7 +302,7 @@ class StrongRepairTest {
 
     /** Or each write to a neighbour would raise it above the ballot of the next repair. */
     @Test
-    void aDamagedRegisterStoresItsPromiseAtItsFirstRefusal() {
+    void aDamagedRegisterStoresItsPromiseAtItsFirstRejection() {
         String node = primaries(troupe, "k").getLast();
         change(troupe, node, "k", "v");
         troupe.damage(node, key("k"));
@@ -319,9 +319,9 @@ class StrongRepairTest {
         IntStream.range(0, 20).forEach(i -> change(troupe, "n1", "k" + i, "v"));
         NODES.forEach(node -> troupe.disk(node).fill(false));
         troupe.pass(100);
-        List<StrongOutcome> refused = send(troupe, "n1", "new", write("v", null));
+        List<StrongOutcome> rejected = send(troupe, "n1", "new", write("v", null));
         troupe.pass(100);
-        assertThat(refused).containsExactly(Failure.StorageFull.FULL);
+        assertThat(rejected).containsExactly(Failure.StorageFull.FULL);
 
         troupe.join("n4");
         start(troupe, "n4");

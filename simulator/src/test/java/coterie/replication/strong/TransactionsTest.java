@@ -153,15 +153,15 @@ class TransactionsTest {
     }
 
     @Test
-    void aRefusalStaysAndAnotherRequestCannotHaveItsId() {
+    void aRejectionStaysAndAnotherRequestCannotHaveItsId() {
         change(troupe, "n1", "taken", "old");
         Part free = new Part(key("taken"), Condition.Absent.ABSENT, null);
-        TransactionOutcome refused = transact("n1", "t", put("a", "1"), free);
+        TransactionOutcome rejected = transact("n1", "t", put("a", "1"), free);
         change(troupe, "n1", "taken", null);
 
         assertThat(transact("n2", "t", free, put("a", "1")))
                 .isInstanceOf(TransactionOutcome.Refused.class)
-                .isEqualTo(refused);
+                .isEqualTo(rejected);
         assertThat(transact("n3", "t", put("a", "2"), free))
                 .isEqualTo(StrongOutcome.IdInUse.ID_IN_USE);
         assertThat(read(troupe, "n3", "a")).isEqualTo("Absent");

@@ -91,13 +91,13 @@ final class FaultyLine {
         TransactionRecord record =
                 TransactionRecord.decode(Objects.requireNonNull(change.content()));
         boolean isAbort = record.status() == TransactionRecord.Undecided.ABORTED;
-        boolean isRefusal = !record.isOpen() && !isAbort && !record.isCommitted();
+        boolean isRejection = !record.isOpen() && !isAbort && !record.isCommitted();
         if ((fault == TransactionFault.RUNS_AGAIN && record.isOpen())
                 || (fault == TransactionFault.COMMITS_UNASKED && record.isCommitted())) {
             return sending.apply(
                     with(request, new Change(Condition.Always.ALWAYS, change.content())), version);
         }
-        if ((fault == TransactionFault.REFUSES_LIGHTLY && isRefusal)
+        if ((fault == TransactionFault.REFUSES_LIGHTLY && isRejection)
                 || (fault == TransactionFault.STEALS_UNDECIDED && isAbort)) {
             return new StrongOutcome.Changed(version);
         }

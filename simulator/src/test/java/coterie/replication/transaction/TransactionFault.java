@@ -19,7 +19,7 @@ enum TransactionFault {
     COMMITS_EARLY,
     /** The commit does not look whether its try is still the open one. */
     COMMITS_UNASKED,
-    /** A refusal is answered without being recorded. */
+    /** A rejection is answered without being recorded. */
     REFUSES_LIGHTLY,
     /** An open try's intent is removed without aborting the try. */
     STEALS_UNDECIDED,

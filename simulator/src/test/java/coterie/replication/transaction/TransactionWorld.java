@@ -105,10 +105,10 @@ final class TransactionWorld {
         }
     }
 
-    /** A client goes on when it has an answer, or has lost patience. */
+    /** A client goes on when it has an answer, or has lost timeout. */
     private void send(TransactionHistory.Asked asked) {
         boolean[] hasGoneOn = {false};
-        Runnable goOn =
+        Runnable proceed =
                 () -> {
                     if (!hasGoneOn[0]) {
                         hasGoneOn[0] = true;
@@ -120,8 +120,9 @@ final class TransactionWorld {
                     }
                 };
         long timeoutNanos = random.nextLong(500, 12_000) * MILLI;
-        time.later(random.nextInt(4) == 0 ? random.nextLong(10 * stepNanos) : timeoutNanos, goOn);
-        asked.send(new Sending(asked.kind()), timeoutNanos, _ -> goOn.run());
+        time.later(
+                random.nextInt(4) == 0 ? random.nextLong(10 * stepNanos) : timeoutNanos, proceed);
+        asked.send(new Sending(asked.kind()), timeoutNanos, _ -> proceed.run());
     }
 
     private long delay() {

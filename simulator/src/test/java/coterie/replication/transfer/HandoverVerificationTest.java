@@ -24,7 +24,7 @@ class HandoverVerificationTest {
     private final String second = order.get(1).value();
     private final String last = order.get(2).value();
 
-    /** All hold the key, but the second is away, and the last has a record made anew. */
+    /** All hold the key, but the second is away, and the last has a record made again. */
     @BeforeEach
     void damage() {
         for (NodeId node : order) {

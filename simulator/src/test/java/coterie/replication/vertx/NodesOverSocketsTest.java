@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 class NodesOverSocketsTest {
 
     private static final Ring RING =
-            Ring.founding(List.of(Member.of(N1), Member.of(N2), Member.of(N3)), 64);
+            Ring.initial(List.of(Member.of(N1), Member.of(N2), Member.of(N3)), 64);
     private static final int SHARDS = 2;
     private static final long TIMEOUT_NANOS = 20_000_000_000L;
     private static final int KEYS = 200;
@@ -65,7 +65,7 @@ class NodesOverSocketsTest {
                             Recorder.await(made),
                             event -> {}));
         }
-        Node node = new Node(self, AgreedState.founding(RING), NodeSettings.DEFAULT, parts);
+        Node node = new Node(self, AgreedState.initial(RING), NodeSettings.DEFAULT, parts);
         fixture.start(transport, node);
         node.start();
         return new Running(node, transport);

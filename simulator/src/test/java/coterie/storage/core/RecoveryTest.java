@@ -30,24 +30,24 @@ class RecoveryTest {
                     new EngineHarness.Bounds(KEYS, 1L << 30, 0), Durability.SYNC, MEMORY_BYTES, 1);
     private int durable;
     private int commits;
-    private long mostLogBytes = Long.MAX_VALUE;
+    private long maxLogBytes = Long.MAX_VALUE;
 
     /** Tables that take so many commits, and none while the log takes all room. */
     private final class Mortal implements SortedTables {
         private final SortedTables tables;
-        private final int mostCommits;
+        private final int maxCommits;
 
-        Mortal(SortedTables tables, int mostCommits) {
+        Mortal(SortedTables tables, int maxCommits) {
             this.tables = tables;
-            this.mostCommits = mostCommits;
+            this.maxCommits = maxCommits;
         }
 
         @Override
         public void commit(Consumer<Transaction> changes) throws IOException {
-            if (commits == mostCommits) {
+            if (commits == maxCommits) {
                 throw new IOException("the process has ended");
             }
-            if (logBytes() > mostLogBytes) {
+            if (logBytes() > maxLogBytes) {
                 throw new SimulatedSpace.FullException();
             }
             commits++;
@@ -107,12 +107,12 @@ class RecoveryTest {
         return disk().log().open().stream().mapToLong(Segment::bytes).sum();
     }
 
-    private ShardState recover(long memoryBytes, int mostCommits) throws IOException {
+    private ShardState recover(long memoryBytes, int maxCommits) throws IOException {
         commits = 0;
         Engine.Disk disk = disk();
         System.Logger log = System.getLogger("test");
         return new Recovery(
-                        new Tables(new Mortal(disk.tables(), mostCommits), log),
+                        new Tables(new Mortal(disk.tables(), maxCommits), log),
                         CommitLog.open(disk.log()),
                         disk.space(),
                         EngineHarness.PARTITIONER,
@@ -134,10 +134,10 @@ class RecoveryTest {
 
     @ParameterizedTest
     @CsvSource({"16777216, 1", "16777216, 2", "100000, 1", "100000, 2", "100000, 5"})
-    void oneThatIsCutShortIsMadeAgain(long memoryBytes, int mostCommits) throws IOException {
+    void oneThatIsCutShortIsMadeAgain(long memoryBytes, int maxCommits) throws IOException {
         Tables tables = new Tables(disk().tables(), System.getLogger("test"));
         ShardState before = tables.readState();
-        assertThatThrownBy(() -> recover(memoryBytes, mostCommits)).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> recover(memoryBytes, maxCommits)).isInstanceOf(IOException.class);
         assertThat(tables.readState()).isEqualTo(before);
 
         assertThat(recover(memoryBytes, Integer.MAX_VALUE).startedEmpty()).isFalse();
@@ -151,7 +151,7 @@ class RecoveryTest {
         for (int index = -3; index < 0; index++) {
             disk().log().create(index, CommitLog.USUAL_SPARE_BYTES / 2);
         }
-        mostLogBytes = neededBytes + CommitLog.USUAL_SPARE_BYTES;
+        maxLogBytes = neededBytes + CommitLog.USUAL_SPARE_BYTES;
 
         assertThatThrownBy(() -> recover(100_000, 2)).hasMessage("the process has ended");
 

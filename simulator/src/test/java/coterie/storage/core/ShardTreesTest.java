@@ -114,17 +114,17 @@ final class ShardTreesTest {
     }
 
     @Test
-    void noMoreQuestionsWaitThanTheirBound() {
+    void noMoreRequestsWaitThanTheirBound() {
         UpdateQueue queue = new UpdateQueue(SETTINGS.queue(), () -> {});
-        Question question = new Question.OfTree(TreeQuery.root(PARTITION, 1), view -> {});
-        for (int i = 0; i < UpdateQueue.MAX_QUESTIONS; i++) {
-            assertThat(queue.ask(question)).isEqualTo(Offer.TAKEN);
+        Question request = new Question.OfTree(TreeQuery.root(PARTITION, 1), view -> {});
+        for (int i = 0; i < UpdateQueue.MAX_REQUESTS; i++) {
+            assertThat(queue.ask(request)).isEqualTo(Offer.TAKEN);
         }
-        assertThat(queue.ask(question)).isEqualTo(Offer.OVERLOADED);
-        assertThat(queue.question()).isEqualTo(question);
-        assertThat(queue.ask(question)).isEqualTo(Offer.TAKEN);
+        assertThat(queue.ask(request)).isEqualTo(Offer.OVERLOADED);
+        assertThat(queue.request()).isEqualTo(request);
+        assertThat(queue.ask(request)).isEqualTo(Offer.TAKEN);
         queue.close();
-        assertThat(queue.ask(question)).isEqualTo(Offer.CLOSED);
+        assertThat(queue.ask(request)).isEqualTo(Offer.CLOSED);
     }
 
     @Test

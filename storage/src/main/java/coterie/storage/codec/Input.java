@@ -74,7 +74,7 @@ public final class Input {
 
     /**
      * Reads an unsigned number that was written as {@link Output#varint}; any but its shortest form
-     * is refused.
+     * is rejected.
      */
     public long varint() throws MalformedException {
         long value = 0;
@@ -97,12 +97,12 @@ public final class Input {
     /**
      * Reads how many things follow.
      *
-     * @param leastBytesEach how many bytes each takes at least, so that a count which lies is found
+     * @param minBytesEach how many bytes each takes at least, so that a count which lies is found
      *     out before anything is allocated for it
      */
-    public int count(int leastBytesEach) throws MalformedException {
+    public int count(int minBytesEach) throws MalformedException {
         long count = varint();
-        if (count < 0 || count > remaining() / leastBytesEach) {
+        if (count < 0 || count > remaining() / minBytesEach) {
             throw new MalformedException(
                     Long.toUnsignedString(count)
                             + " things are announced where "
@@ -129,7 +129,9 @@ public final class Input {
         return new String(bytes(count(1)), StandardCharsets.UTF_8);
     }
 
-    /** Goes over so many bytes; fewer than none, as a length that lies may ask for, are refused. */
+    /**
+     * Goes over so many bytes; fewer than none, as a length that lies may ask for, are rejected.
+     */
     public void skip(int length) throws MalformedException {
         take(length);
     }

@@ -16,8 +16,8 @@ public final class Output {
             MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
     private static final VarHandle INT =
             MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
-    private static final int LEAST_CAPACITY = 64;
-    private static final int MOST_VARINT_BYTES = 10;
+    private static final int MIN_CAPACITY = 64;
+    private static final int MAX_VARINT_BYTES = 10;
 
     private byte[] array;
     private int size;
@@ -29,7 +29,7 @@ public final class Output {
 
     /** One with room for so many bytes before it grows. */
     public Output(int capacityBytes) {
-        array = new byte[Math.max(LEAST_CAPACITY, capacityBytes)];
+        array = new byte[Math.max(MIN_CAPACITY, capacityBytes)];
     }
 
     private void ensure(int bytes) {
@@ -75,7 +75,7 @@ public final class Output {
      * (LEB128).
      */
     public void varint(long value) {
-        ensure(MOST_VARINT_BYTES);
+        ensure(MAX_VARINT_BYTES);
         long rest = value;
         while ((rest & ~0x7FL) != 0) {
             array[size++] = (byte) (rest | 0x80);
@@ -130,7 +130,7 @@ public final class Output {
         return Arrays.copyOf(array, size);
     }
 
-    /** Begins anew and keeps the room. */
+    /** Begins again and keeps the room. */
     public void clear() {
         size = 0;
     }

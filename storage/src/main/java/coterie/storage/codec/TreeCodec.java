@@ -33,8 +33,8 @@ public final class TreeCodec {
 
     private static final int CHECKSUM_AT = 1;
     private static final int CHECKED_FROM = CHECKSUM_AT + Integer.BYTES;
-    private static final int LEAST_RUN_BYTES = 2;
-    private static final int LEAST_LEAF_BYTES = 2 + 2 * Long.BYTES;
+    private static final int MIN_RUN_BYTES = 2;
+    private static final int MIN_LEAF_BYTES = 2 + 2 * Long.BYTES;
 
     private TreeCodec() {}
 
@@ -123,7 +123,7 @@ public final class TreeCodec {
     private static BitSet decodeRuns(Input in, int leaves) throws MalformedException {
         BitSet set = new BitSet();
         int end = 0;
-        for (int left = in.count(LEAST_RUN_BYTES); left > 0; left--) {
+        for (int left = in.count(MIN_RUN_BYTES); left > 0; left--) {
             int first = end + atMost(leaves - end, in.varint());
             int length = atMost(leaves - first, in.varint());
             if (length == 0 || (first == end && end > 0)) {
@@ -137,7 +137,7 @@ public final class TreeCodec {
 
     private static List<LeafDigest> decodeLeaves(Input in, int leaves, BitSet untrusted)
             throws MalformedException {
-        int count = in.count(LEAST_LEAF_BYTES);
+        int count = in.count(MIN_LEAF_BYTES);
         List<LeafDigest> digests = new ArrayList<>(count);
         int before = -1;
         for (int i = 0; i < count; i++) {

@@ -21,9 +21,9 @@ import java.util.List;
  */
 public final class VersionCodec {
 
-    private static final int LEAST_ACTOR_BYTES = Long.BYTES + 1;
-    private static final int LEAST_DOT_BYTES = 2;
-    private static final int LEAST_SIBLING_BYTES = LEAST_DOT_BYTES + Long.BYTES + 1;
+    private static final int MIN_ACTOR_BYTES = Long.BYTES + 1;
+    private static final int MIN_DOT_BYTES = 2;
+    private static final int MIN_SIBLING_BYTES = MIN_DOT_BYTES + Long.BYTES + 1;
     private static final int TOMBSTONE = 0;
     private static final int CONTENT = 1;
 
@@ -90,7 +90,7 @@ public final class VersionCodec {
     }
 
     private static List<Actor> decodeActors(Input in) throws MalformedException {
-        int count = in.count(LEAST_ACTOR_BYTES);
+        int count = in.count(MIN_ACTOR_BYTES);
         List<Actor> actors = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
             long incarnation = in.u64();
@@ -108,7 +108,7 @@ public final class VersionCodec {
     }
 
     private static List<Dot> decodeDots(Input in, List<Actor> actors) throws MalformedException {
-        int count = in.count(LEAST_DOT_BYTES);
+        int count = in.count(MIN_DOT_BYTES);
         List<Dot> dots = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
             dots.add(decodeDot(in, actors));
@@ -172,7 +172,7 @@ public final class VersionCodec {
     public static Siblings decodeSiblings(Input in) throws MalformedException {
         List<Actor> actors = decodeActors(in);
         CausalContext context = decodeContext(in, actors);
-        int count = in.count(LEAST_SIBLING_BYTES);
+        int count = in.count(MIN_SIBLING_BYTES);
         List<Sibling> values = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
             Dot dot = decodeDot(in, actors);

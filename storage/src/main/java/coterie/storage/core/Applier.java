@@ -126,13 +126,13 @@ final class Applier {
         return present;
     }
 
-    /** Decides on all steps first: nothing is changed where one of them is refused. */
+    /** Decides on all steps first: nothing is changed where one of them is rejected. */
     private void apply(Pending pending, boolean hasRoom, ReadView snapshot, List<Applied> applied) {
         List<Step> steps = pending.steps();
         List<Decision> decisions = new ArrayList<>(steps.size());
-        UpdateOutcome refused = decide(steps, hasRoom, snapshot, decisions);
-        if (refused != null) {
-            pending.ended(refused).forEach(applied::add);
+        UpdateOutcome rejected = decide(steps, hasRoom, snapshot, decisions);
+        if (rejected != null) {
+            pending.ended(rejected).forEach(applied::add);
             return;
         }
         for (int i = 0; i < decisions.size(); i++) {
@@ -195,8 +195,8 @@ final class Applier {
             if (decision == null) {
                 return new UpdateOutcome.Rejected(Cause.FULL);
             }
-            if (decision.change() instanceof Change.Refuse refuse) {
-                return new UpdateOutcome.Refused(refuse);
+            if (decision.change() instanceof Change.Refuse reject) {
+                return new UpdateOutcome.Refused(reject);
             }
             if (step.update() instanceof CoordinatedWrite
                     && decision.change() instanceof Change.Store store) {
@@ -262,7 +262,7 @@ final class Applier {
         }
     }
 
-    /** Merges refused because replicas disagreed under the same context. */
+    /** Merges rejected because replicas disagreed under the same context. */
     LongAdder diverged() {
         return diverged;
     }

@@ -22,7 +22,7 @@ final class Backlog {
      * The most rows of a batch, whatever the memory. Each may take a page, and a stop, a backup and
      * a start after a crash wait for them all.
      */
-    static final int MOST_ROWS = 1 << 17;
+    static final int MAX_ROWS = 1 << 17;
 
     /**
      * So long may a record wait for its batch to begin for each step of memory, or a large memory
@@ -32,9 +32,9 @@ final class Backlog {
 
     private static final long AGE_STEP_BYTES = 16L << 20;
 
-    private static final long MOST_AGE_STEPS = 12;
+    private static final long MAX_AGE_STEPS = 12;
 
-    private static final double LEAST_PART = .8;
+    private static final double MIN_PART = .8;
 
     private final Layers layers;
     private final long memoryBytes;
@@ -50,14 +50,13 @@ final class Backlog {
     Backlog(Layers layers, long memoryBytes, RandomGenerator random) {
         this.layers = layers;
         this.memoryBytes = memoryBytes;
-        this.ageNanos =
-                AGE_STEP_NANOS * Math.clamp(memoryBytes / AGE_STEP_BYTES, 1, MOST_AGE_STEPS);
+        this.ageNanos = AGE_STEP_NANOS * Math.clamp(memoryBytes / AGE_STEP_BYTES, 1, MAX_AGE_STEPS);
         this.random = random;
         this.part = drawn();
     }
 
     private double drawn() {
-        return random.nextDouble(LEAST_PART, 1);
+        return random.nextDouble(MIN_PART, 1);
     }
 
     /** A group is about to go into the log. */
@@ -96,7 +95,7 @@ final class Backlog {
     /** The share of the nearest bound that is reached: of memory, of rows or of the log. */
     double fill() {
         return Math.max(
-                (double) layers.activeRows() / MOST_ROWS,
+                (double) layers.activeRows() / MAX_ROWS,
                 Math.max((double) layers.activeBytes(), (double) loggedBytes / LOG_FACTOR)
                         / memoryBytes);
     }

@@ -147,7 +147,7 @@ final class Drain {
         isWanted.set(true);
     }
 
-    /** How long it takes until {@link #goOn} has something to do, if nothing is written. */
+    /** How long it takes until {@link #proceed} has something to do, if nothing is written. */
     long waitNanos() {
         if (running != null) {
             return running.isDone() ? 0 : Long.MAX_VALUE;
@@ -171,7 +171,7 @@ final class Drain {
      *
      * @param state as of the last group
      */
-    void goOn(ShardState state) throws IOException {
+    void proceed(ShardState state) throws IOException {
         if (running != null && running.isDone()) {
             boolean _ = awaitPiece();
         }

@@ -6,8 +6,8 @@ public enum Durability {
     SYNC,
     /**
      * Once it is applied: a crash loses at most the writes of the last interval, and of the commit
-     * that was under way. What is lost is what came last, never something in between, and the files
-     * stay whole.
+     * that was in progress. What is lost is what came last, never something in between, and the
+     * files stay whole.
      */
     ASYNC
 }

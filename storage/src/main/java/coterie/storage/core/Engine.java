@@ -265,8 +265,8 @@ public final class Engine implements StorageEngine {
         ask(new Question.OfRehash(rehash, listener), listener);
     }
 
-    private void ask(Question question, Consumer<?> listener) {
-        if (queue.ask(question) != Offer.TAKEN) {
+    private void ask(Question request, Consumer<?> listener) {
+        if (queue.ask(request) != Offer.TAKEN) {
             host.post(() -> listener.accept(null));
         }
     }

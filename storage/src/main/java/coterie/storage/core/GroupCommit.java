@@ -103,7 +103,7 @@ final class GroupCommit {
 
     /**
      * The last commit of a clean shutdown: without the trees where there is no room for them, since
-     * they can be computed anew.
+     * they can be computed again.
      */
     void end() throws IOException {
         ShardState state = dots.next(true, null);

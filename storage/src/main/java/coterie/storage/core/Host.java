@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * The runtime of a storage engine: its threads and clocks, real or simulated.
  *
  * <p>The host drives the {@link Writer} in a loop: {@link Writer#begin}, {@link Writer#sync} if
- * there is something to sync, and {@link Writer#goOn}. It calls {@link Writer#finish} once the
+ * there is something to sync, and {@link Writer#proceed}. It calls {@link Writer#finish} once the
  * writer has finished.
  */
 public interface Host extends Mailbox {

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 final class KeyOrder {
 
     /** The most rows of the short run. */
-    static final int MOST_RECENT = 1 << 10;
+    static final int MAX_RECENT = 1 << 10;
 
     private static final long[] NO_ROWS = {};
 
@@ -40,7 +40,7 @@ final class KeyOrder {
     /** The same with more rows, which come in any order. */
     KeyOrder with(long[] newcomers) {
         long[] all = merged(recent, sorted(newcomers));
-        return all.length <= MOST_RECENT
+        return all.length <= MAX_RECENT
                 ? new KeyOrder(pack, settled, all)
                 : new KeyOrder(pack, merged(settled, all), NO_ROWS);
     }

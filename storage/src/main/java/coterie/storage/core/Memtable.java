@@ -142,12 +142,12 @@ final class Memtable implements Overlay {
         }
 
         /** Where a piece ends that begins there and writes about so much, a page for each row. */
-        int endWithin(int from, long mostBytes) {
+        int endWithin(int from, long maxBytes) {
             int before = 0;
             long bytes = 0;
             for (Run run : runs) {
                 for (int i = Math.max(from - before, 0); i < run.rows().length; i++) {
-                    if (bytes >= mostBytes) {
+                    if (bytes >= maxBytes) {
                         return before + i;
                     }
                     ByteBuffer value = pack.value(newest(run.table(), run.rows()[i]));

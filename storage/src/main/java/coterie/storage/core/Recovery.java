@@ -73,7 +73,7 @@ final class Recovery {
         if (stored != null && last != null) {
             return last;
         }
-        return hasCells() ? commit(last, anew(last), true) : anew(last);
+        return hasCells() ? commit(last, fromScratch(last), true) : fromScratch(last);
     }
 
     private boolean hasCells() {
@@ -87,7 +87,7 @@ final class Recovery {
      * A shard that is new, or whose state or log is damaged. Its numbers go on above all that its
      * tables know, since they may hold rows of entries that are lost.
      */
-    private ShardState anew(@Nullable ShardState last) {
+    private ShardState fromScratch(@Nullable ShardState last) {
         long above;
         try (ReadView view = tables.writing().renew()) {
             above = SideReader.greatestNumber(view);
@@ -128,7 +128,7 @@ final class Recovery {
         reports.log(
                 System.Logger.Level.INFO,
                 "replayed " + tail.numbers().size() + " groups of updates from the commit log");
-        return commit(last, damaged ? anew(last) : last, damaged || stored == null);
+        return commit(last, damaged ? fromScratch(last) : last, damaged || stored == null);
     }
 
     /**

@@ -146,7 +146,7 @@ final class Room {
         return usableBytes;
     }
 
-    /** Whether ordinary writes were refused the last time that somebody asked. */
+    /** Whether ordinary writes were rejected the last time that somebody asked. */
     boolean isFull() {
         return full;
     }

@@ -26,7 +26,7 @@ import java.util.function.Consumer;
  */
 final class ShardTrees {
 
-    /** The most questions that are answered between two commits. */
+    /** The most requests that are answered between two commits. */
     static final int MAX_ANSWERS = 64;
 
     private final Tables tables;
@@ -57,7 +57,7 @@ final class ShardTrees {
         return trees;
     }
 
-    /** What cannot be read is computed anew, as after a crash. */
+    /** What cannot be read is computed again, as after a crash. */
     private void load(byte[] key, ByteBuffer row, long commits) {
         try {
             int partition = new Input(key).u16();
@@ -89,12 +89,12 @@ final class ShardTrees {
      * @param synced what lies over the tables of that and the commits before it
      */
     void answer(UpdateQueue queue, long commit, Above synced) {
-        boolean goOn = true;
-        for (int left = MAX_ANSWERS; goOn && left > 0; left--) {
-            Question question = queue.question();
+        boolean proceed = true;
+        for (int left = MAX_ANSWERS; proceed && left > 0; left--) {
+            Question request = queue.request();
             tables.reports().drain(upkeep);
-            switch (question) {
-                case null -> goOn = false;
+            switch (request) {
+                case null -> proceed = false;
                 case Question.OfTree(var query, var listener) -> {
                     TreeView view = upkeep.view(query, commit);
                     host.post(() -> listener.accept(view));
@@ -102,15 +102,15 @@ final class ShardTrees {
                 case Question.OfRehash(var rehash, var listener) -> {
                     Rehash.Step step = upkeep.rehash(rehash, scan -> read(scan, synced));
                     host.post(() -> listener.accept(step));
-                    goOn = false;
+                    proceed = false;
                 }
             }
         }
     }
 
     /** Nobody is left to answer: whoever waits is told so. */
-    void refuse(UpdateQueue queue) {
-        for (Question left = queue.question(); left != null; left = queue.question()) {
+    void reject(UpdateQueue queue) {
+        for (Question left = queue.request(); left != null; left = queue.request()) {
             Consumer<?> listener = left.listener();
             host.post(() -> listener.accept(null));
         }

@@ -34,7 +34,7 @@ public interface SortedTables extends AutoCloseable {
 
         void close();
 
-        /** The value under a key, good until the next question, or null. */
+        /** The value under a key, good until the next request, or null. */
         @Nullable ByteBuffer get(Table table, byte[] key);
 
         /** A cursor before the first row; to be closed before the view is. */

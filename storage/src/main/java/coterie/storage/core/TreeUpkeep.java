@@ -88,7 +88,7 @@ public final class TreeUpkeep {
     }
 
     /**
-     * One step of computing leaves anew.
+     * One step of computing leaves again.
      *
      * @param committed reads a step of what the last commit left
      */
@@ -96,7 +96,7 @@ public final class TreeUpkeep {
         PartitionId partition = rehash.partition();
         int first = rehash.firstLeaf();
         int last = rehash.lastLeaf();
-        if (rehash.anew()) {
+        if (rehash.fromScratch()) {
             forest.distrust(partition, first, last);
         }
         int records = 0;
@@ -130,7 +130,7 @@ public final class TreeUpkeep {
     }
 
     /**
-     * Refuses what a peer may have asked for and no tree has.
+     * Rejects what a peer may have asked for and no tree has.
      *
      * @throws IllegalArgumentException if the partition or a leaf is not there
      */
@@ -142,7 +142,7 @@ public final class TreeUpkeep {
     }
 
     /**
-     * Refuses what a peer may have asked for and no tree has.
+     * Rejects what a peer may have asked for and no tree has.
      *
      * @throws IllegalArgumentException if the partition or the node is not there
      */

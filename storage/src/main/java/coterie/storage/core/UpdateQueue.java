@@ -29,8 +29,8 @@ final class UpdateQueue {
     /** The bytes after which a transaction takes no more updates, though it always takes one. */
     static final long MAX_BATCH_BYTES = 8L << 20;
 
-    /** The most questions that wait. */
-    static final int MAX_QUESTIONS = 4_096;
+    /** The most requests that wait. */
+    static final int MAX_REQUESTS = 4_096;
 
     /** What a queued update weighs besides its values. */
     private static final long OVERHEAD_BYTES = 256;
@@ -145,7 +145,7 @@ final class UpdateQueue {
     private final ReentrantLock lock = new ReentrantLock();
     private final Runnable wake;
     private final ArrayDeque<Work> waiting = new ArrayDeque<>();
-    private final ArrayDeque<Question> questions = new ArrayDeque<>();
+    private final ArrayDeque<Question> requests = new ArrayDeque<>();
     private long waitingBytes;
     private boolean closed;
 
@@ -187,17 +187,17 @@ final class UpdateQueue {
         return Offer.TAKEN;
     }
 
-    /** Queues a question, unless too many wait. */
-    Offer ask(Question question) {
+    /** Queues a request, unless too many wait. */
+    Offer ask(Question request) {
         lock.lock();
         try {
             if (closed) {
                 return Offer.CLOSED;
             }
-            if (questions.size() >= MAX_QUESTIONS) {
+            if (requests.size() >= MAX_REQUESTS) {
                 return Offer.OVERLOADED;
             }
-            questions.addLast(question);
+            requests.addLast(request);
         } finally {
             lock.unlock();
         }
@@ -205,11 +205,11 @@ final class UpdateQueue {
         return Offer.TAKEN;
     }
 
-    /** The question that waits longest, or null if none does. */
-    @Nullable Question question() {
+    /** The request that waits longest, or null if none does. */
+    @Nullable Question request() {
         lock.lock();
         try {
-            return questions.pollFirst();
+            return requests.pollFirst();
         } finally {
             lock.unlock();
         }
@@ -219,7 +219,7 @@ final class UpdateQueue {
     boolean hasWork() {
         lock.lock();
         try {
-            return closed || !waiting.isEmpty() || !questions.isEmpty();
+            return closed || !waiting.isEmpty() || !requests.isEmpty();
         } finally {
             lock.unlock();
         }

@@ -30,7 +30,7 @@ public final class Writer {
      * In async durability so much is synced before its time, since an entry of the log is drafted
      * in memory.
      */
-    private static final long MOST_UNSYNCED_BYTES = 16L << 20;
+    private static final long MAX_UNSYNCED_BYTES = 16L << 20;
 
     private final UpdateQueue queue;
     private final Layers layers;
@@ -109,7 +109,7 @@ public final class Writer {
         boolean due =
                 !isAsync()
                         || layers.unsynced().bytes()
-                                >= Math.min(MOST_UNSYNCED_BYTES, settings.overlayBytes())
+                                >= Math.min(MAX_UNSYNCED_BYTES, settings.overlayBytes())
                         || syncDueNanos() <= 0
                         || batch.stream().anyMatch(Applied::needsSync);
         boolean syncs = due && !layers.unsynced().isEmpty();
@@ -266,8 +266,8 @@ public final class Writer {
     }
 
     /** Does what can wait until a turn's updates are acknowledged. */
-    public void goOn() throws IOException {
-        drain.goOn(dots.state());
+    public void proceed() throws IOException {
+        drain.proceed(dots.state());
         trees.answer(queue, dots.state().commits(), layers.synced());
     }
 
@@ -294,7 +294,7 @@ public final class Writer {
         }
         if (layers.unsynced().isEmpty() && drain.all(dots.state())) {
             groups.end();
-            trees.refuse(queue);
+            trees.reject(queue);
         } else {
             stop(new IllegalStateException("the disk or LMDB's map is full"));
         }
@@ -331,7 +331,7 @@ public final class Writer {
                 shown
                         ? new UpdateOutcome.Failed("the shard has stopped: " + cause)
                         : new UpdateOutcome.Rejected(Cause.CLOSED));
-        trees.refuse(queue);
+        trees.reject(queue);
         reject(taken);
         while (!queue.isFinished()) {
             reject(queue.take());

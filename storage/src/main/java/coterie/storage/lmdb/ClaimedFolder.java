@@ -52,7 +52,7 @@ public final class ClaimedFolder implements AutoCloseable {
     }
 
     /**
-     * Claims a folder, and makes it if there is none.
+     * Claims a directory, and makes it if there is none.
      *
      * @throws FolderRefusedException if it is in use, damaged, or of a newer format
      * @throws IOException if it cannot be read or written
@@ -78,7 +78,7 @@ public final class ClaimedFolder implements AutoCloseable {
         }
     }
 
-    /** Some containers hide where a folder is mounted, which is no reason not to use it. */
+    /** Some containers hide where a directory is mounted, which is no reason not to use it. */
     private static void warnOfRemote(Path path) {
         String type;
         try {
@@ -157,7 +157,7 @@ public final class ClaimedFolder implements AutoCloseable {
     }
 
     /** The file for what the node knows of the cluster's agreement. */
-    public DurableFile agreement() {
+    public DurableFile metadataLog() {
         return new DurableFile(path, DataFolder.AGREEMENT_NAME);
     }
 
@@ -166,7 +166,7 @@ public final class ClaimedFolder implements AutoCloseable {
         return new DurableFile(path, DataFolder.LIVES_NAME);
     }
 
-    /** Whether it has fewer shards than were made in it. They would be made anew, and empty. */
+    /** Whether it has fewer shards than were made in it. They would be made again, and empty. */
     public boolean lacksShards() {
         return label != null
                 && IntStream.range(0, label.shards().shards())
@@ -175,9 +175,9 @@ public final class ClaimedFolder implements AutoCloseable {
     }
 
     /**
-     * Opens it as this node's. The folder is the claim's no more if this returns.
+     * Opens it as this node's. The directory is the claim's no more if this returns.
      *
-     * @param settings whose number of shards is heard only if the folder was nobody's
+     * @param settings whose number of shards is heard only if the directory was nobody's
      * @throws FolderRefusedException if it belongs to another node or cluster
      */
     public DataFolder open(ClusterId cluster, NodeId node, StorageSettings settings)
@@ -215,15 +215,15 @@ public final class ClaimedFolder implements AutoCloseable {
     }
 
     /**
-     * Makes a shard of what {@link FolderImage#write} wrote. No node starts on the folder until it
-     * has its {@link #label}.
+     * Makes a shard of what {@link FolderImage#write} wrote. No node starts on the directory until
+     * it has its {@link #label}.
      *
      * @param isAlone see {@link ShardCopy#read}
      */
     public void restore(int shard, InputStream rows, boolean isAlone) throws IOException {
         NativeCode.load(path);
-        Path folder = path.resolve(DataFolder.SHARD_PREFIX + shard);
-        try (LmdbTables tables = LmdbTables.open(folder, StorageSettings.defaults(1))) {
+        Path directory = path.resolve(DataFolder.SHARD_PREFIX + shard);
+        try (LmdbTables tables = LmdbTables.open(directory, StorageSettings.defaults(1))) {
             ShardCopy.read(rows, tables::commit, isAlone);
         } catch (IOException | LmdbException e) {
             // A failure to enlarge the map is not wrapped.
@@ -232,10 +232,10 @@ public final class ClaimedFolder implements AutoCloseable {
             }
             throw e;
         }
-        DurableFile.syncDirectory(folder);
+        DurableFile.syncDirectory(directory);
     }
 
-    /** Makes a restored folder the node's. */
+    /** Makes a restored directory the node's. */
     public void label(ClusterId cluster, NodeId node, int shards, int release) throws IOException {
         new FolderLabel(
                         cluster,
@@ -247,7 +247,7 @@ public final class ClaimedFolder implements AutoCloseable {
                 .write(path);
     }
 
-    /** Gives the folder back unopened. */
+    /** Gives the directory back unopened. */
     @Override
     public void close() throws IOException {
         lockFile.close();

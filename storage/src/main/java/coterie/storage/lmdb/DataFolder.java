@@ -67,9 +67,9 @@ public final class DataFolder implements AutoCloseable {
     }
 
     /**
-     * Opens a node's folder, and makes it if there is none or an empty one.
+     * Opens a node's directory, and makes it if there is none or an empty one.
      *
-     * @param settings whose number of shards is heard only if the folder is made now
+     * @param settings whose number of shards is heard only if the directory is made now
      * @throws FolderRefusedException if it is in use, damaged, of a newer format, or not of this
      *     node and cluster
      * @throws IOException if it cannot be read or written
@@ -96,12 +96,12 @@ public final class DataFolder implements AutoCloseable {
         }
     }
 
-    /** Which of its shards has a partition, as it was fixed when the folder was made. */
+    /** Which of its shards has a partition, as it was fixed when the directory was made. */
     public ShardMap shardMap() {
         return label.shards();
     }
 
-    /** From now on older programs refuse the folder, since it may hold what they would drop. */
+    /** From now on older programs reject the directory, since it may hold what they would drop. */
     public void finishUpgrade() throws IOException {
         label = label.renew(path, FolderLabel.FORMAT_OF_SECOND_RELEASE);
     }
@@ -111,9 +111,9 @@ public final class DataFolder implements AutoCloseable {
         label = label.renew(path, FolderLabel.FORMAT);
     }
 
-    /** The random id of this very folder. */
-    public long folderId() {
-        return label.folderId();
+    /** The random id of this very directory. */
+    public long directoryId() {
+        return label.directoryId();
     }
 
     /**
@@ -128,7 +128,7 @@ public final class DataFolder implements AutoCloseable {
     }
 
     /** The file for what this node knows of the cluster's agreement. */
-    public DurableFile agreement() {
+    public DurableFile metadataLog() {
         return new DurableFile(path, AGREEMENT_NAME);
     }
 
@@ -166,7 +166,7 @@ public final class DataFolder implements AutoCloseable {
         return label.release();
     }
 
-    /** The folder. */
+    /** The directory. */
     public Path path() {
         return path;
     }
@@ -207,9 +207,9 @@ public final class DataFolder implements AutoCloseable {
     }
 
     /** A shard's part of the memory, and no more than so much. */
-    static long overlayBytes(long memoryBytes, int shards, long mostBytes) {
-        long least = Math.min(MIN_OVERLAY_BYTES, mostBytes);
-        return Math.clamp(memoryBytes / MEMORY_PART / shards, least, mostBytes);
+    static long overlayBytes(long memoryBytes, int shards, long maxBytes) {
+        long least = Math.min(MIN_OVERLAY_BYTES, maxBytes);
+        return Math.clamp(memoryBytes / MEMORY_PART / shards, least, maxBytes);
     }
 
     /** The incarnations of the shards that are open, in the order of their opening. */
@@ -218,9 +218,9 @@ public final class DataFolder implements AutoCloseable {
     }
 
     /**
-     * Lets the folder go as a killed process would, for tests and for whoever shows what a crash
-     * does: nothing is flushed or marked. The next start finds a folder that was not shut down in
-     * order.
+     * Lets the directory go as a killed process would, for tests and for whoever shows what a crash
+     * does: nothing is flushed or marked. The next start finds a directory that was not shut down
+     * in order.
      */
     public void abandon() throws IOException {
         shards.forEach(LmdbShard::abandon);

@@ -20,14 +20,14 @@ public final class DurableFile {
 
     private static final String UNFINISHED = ".tmp";
 
-    private final Path folder;
+    private final Path dir;
     private final String name;
 
     /**
-     * @param folder that exists
+     * @param dir that exists
      */
-    public DurableFile(Path folder, String name) {
-        this.folder = folder;
+    public DurableFile(Path dir, String name) {
+        this.dir = dir;
         this.name = name;
     }
 
@@ -48,7 +48,7 @@ public final class DurableFile {
     public Content read() throws IOException {
         byte[] all;
         try {
-            all = Files.readAllBytes(folder.resolve(name));
+            all = Files.readAllBytes(dir.resolve(name));
         } catch (NoSuchFileException absent) {
             return new Absent();
         }
@@ -66,7 +66,7 @@ public final class DurableFile {
     public void write(byte[] bytes) throws IOException {
         ByteBuffer all = ByteBuffer.allocate(Integer.BYTES + bytes.length);
         all.putInt(checksum(bytes)).put(bytes).flip();
-        replace(folder, name, all);
+        replace(dir, name, all);
     }
 
     private static int checksum(byte[] bytes) {
@@ -76,8 +76,8 @@ public final class DurableFile {
     }
 
     /** Writes a whole file so that a crash leaves either all of it or what was there before. */
-    public static void replace(Path folder, String name, ByteBuffer bytes) throws IOException {
-        Path unfinished = folder.resolve(name + UNFINISHED);
+    public static void replace(Path dir, String name, ByteBuffer bytes) throws IOException {
+        Path unfinished = dir.resolve(name + UNFINISHED);
         try (FileChannel file =
                 FileChannel.open(
                         unfinished,
@@ -89,8 +89,8 @@ public final class DurableFile {
             }
             file.force(true);
         }
-        Files.move(unfinished, folder.resolve(name), StandardCopyOption.ATOMIC_MOVE);
-        syncDirectory(folder);
+        Files.move(unfinished, dir.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+        syncDirectory(dir);
     }
 
     /** Makes the names in a directory durable, which syncing the files themselves does not. */

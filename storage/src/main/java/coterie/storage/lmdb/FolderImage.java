@@ -17,7 +17,7 @@ import java.util.concurrent.locks.LockSupport;
  */
 public final class FolderImage implements AutoCloseable {
 
-    private static final Duration FLUSH_PATIENCE = Duration.ofSeconds(30);
+    private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration PAUSE = Duration.ofMillis(5);
 
     private final List<LmdbView> views = new ArrayList<>();
@@ -29,18 +29,18 @@ public final class FolderImage implements AutoCloseable {
         begun = new ArrayList<>(shards.stream().map(shard -> shard.engine().flush()).toList());
     }
 
-    static FolderImage of(Path folder, List<LmdbShard> shards) throws IOException {
+    static FolderImage of(Path directory, List<LmdbShard> shards) throws IOException {
         FolderImage image = new FolderImage(shards);
         try {
             for (LmdbShard shard : shards) {
                 shard.tables()
                         .reserveMap(
                                 Math.min(
-                                        folder.toFile().getUsableSpace(),
+                                        directory.toFile().getUsableSpace(),
                                         Math.max(1L << 36, shard.tables().endBytes())));
             }
             List<Engine.Flush> flushes = new ArrayList<>(image.begun);
-            long deadline = System.nanoTime() + FLUSH_PATIENCE.toNanos();
+            long deadline = System.nanoTime() + FLUSH_TIMEOUT.toNanos();
             for (flushes.removeIf(Engine.Flush::isDone);
                     !flushes.isEmpty();
                     flushes.removeIf(Engine.Flush::isDone)) {

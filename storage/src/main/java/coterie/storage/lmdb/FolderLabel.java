@@ -20,12 +20,17 @@ import org.jspecify.annotations.Nullable;
  * @param cluster the cluster that owns the data
  * @param node the node that owns the data
  * @param shards the number of shards, fixed when the directory is created
- * @param folderId a random id of this directory
+ * @param directoryId a random id of this directory
  * @param format the version of its layout
  * @param release the release that created it, from 1
  */
 record FolderLabel(
-        ClusterId cluster, NodeId node, ShardMap shards, long folderId, int format, int release) {
+        ClusterId cluster,
+        NodeId node,
+        ShardMap shards,
+        long directoryId,
+        int format,
+        int release) {
 
     static final String FILE_NAME = "coterie.folder";
 
@@ -33,7 +38,7 @@ record FolderLabel(
     static final int FORMAT = 4;
 
     /**
-     * The version of the folder's layout that this program writes, and the newest that it reads.
+     * The version of the directory's layout that this program writes, and the newest that it reads.
      * Format 1 is that of shards without a commit log, format 2 of those without cells; an older
      * program would drop what it does not know.
      */
@@ -46,36 +51,36 @@ record FolderLabel(
 
     private static final String TITLE = "coterie data folder";
 
-    /** That of a folder that is made now. */
-    FolderLabel(ClusterId cluster, NodeId node, ShardMap shards, long folderId) {
-        this(cluster, node, shards, folderId, FORMAT_OF_FIRST_RELEASE, RELEASE);
+    /** That of a directory that is made now. */
+    FolderLabel(ClusterId cluster, NodeId node, ShardMap shards, long directoryId) {
+        this(cluster, node, shards, directoryId, FORMAT_OF_FIRST_RELEASE, RELEASE);
     }
 
     /**
-     * Reads the label of a folder.
+     * Reads the label of a directory.
      *
      * @throws FolderRefusedException if it is damaged, or newer than this program
      */
-    static FolderLabel read(Path folder) throws IOException {
+    static FolderLabel read(Path directory) throws IOException {
         return parse(
-                folder,
-                Files.readString(folder.resolve(FILE_NAME), StandardCharsets.ISO_8859_1)
+                directory,
+                Files.readString(directory.resolve(FILE_NAME), StandardCharsets.ISO_8859_1)
                         .lines()
                         .toList());
     }
 
-    static FolderLabel parse(Path folder, List<String> lines) throws IOException {
+    static FolderLabel parse(Path directory, List<String> lines) throws IOException {
         if (lines.size() < 2
                 || !lines.getFirst().equals(TITLE)
                 || !lines.getLast().equals(checksum(lines))) {
-            throw damaged(folder, "has a wrong checksum", null);
+            throw damaged(directory, "has a wrong checksum", null);
         }
         try {
             int format = Integer.parseInt(valueOf(lines, "format"));
             if (format > FORMAT) {
                 throw new FolderRefusedException(
                         Reason.NEWER_FORMAT,
-                        folder,
+                        directory,
                         "has format "
                                 + format
                                 + ", but this version supports only formats up to "
@@ -91,20 +96,21 @@ record FolderLabel(
                             ? Integer.parseInt(valueOf(lines, "release"))
                             : 1);
         } catch (IllegalArgumentException e) {
-            throw damaged(folder, "is invalid (" + e.getMessage() + ")", e);
+            throw damaged(directory, "is invalid (" + e.getMessage() + ")", e);
         }
     }
 
-    /** Gives the folder, whose label this is, that format at least. */
-    FolderLabel renew(Path folder, int least) throws IOException {
+    /** Gives the directory, whose label this is, that format at least. */
+    FolderLabel renew(Path directory, int least) throws IOException {
         if (format >= least) {
             return this;
         }
-        write(folder, least);
-        return new FolderLabel(cluster, node, shards, folderId, least, release);
+        write(directory, least);
+        return new FolderLabel(cluster, node, shards, directoryId, least, release);
     }
 
-    private static FolderRefusedException damaged(Path folder, String how, @Nullable Throwable e) {
+    private static FolderRefusedException damaged(
+            Path directory, String how, @Nullable Throwable e) {
         String why =
                 "is corrupt: its file "
                         + FILE_NAME
@@ -113,8 +119,8 @@ record FolderLabel(
                         + "; restore the file from a backup of this directory, or start the node"
                         + " with an empty directory and let the cluster repair it";
         return e == null
-                ? new FolderRefusedException(Reason.DAMAGED, folder, why)
-                : new FolderRefusedException(Reason.DAMAGED, folder, why, e);
+                ? new FolderRefusedException(Reason.DAMAGED, directory, why)
+                : new FolderRefusedException(Reason.DAMAGED, directory, why, e);
     }
 
     private static String valueOf(List<String> lines, String name) {
@@ -137,11 +143,11 @@ record FolderLabel(
     }
 
     /** Writes the label so that a crash leaves either all of it or none. */
-    void write(Path folder) throws IOException {
-        write(folder, format);
+    void write(Path directory) throws IOException {
+        write(directory, format);
     }
 
-    void write(Path folder, int format) throws IOException {
+    void write(Path directory, int format) throws IOException {
         List<String> lines =
                 List.of(
                         TITLE,
@@ -150,9 +156,9 @@ record FolderLabel(
                         "node " + node,
                         "shards " + shards.shards(),
                         "release " + release,
-                        String.format(Locale.ROOT, "folder %016x", folderId));
+                        String.format(Locale.ROOT, "folder %016x", directoryId));
         String text = String.join("\n", lines) + "\n" + checksum(lines) + "\n";
         DurableFile.replace(
-                folder, FILE_NAME, ByteBuffer.wrap(text.getBytes(StandardCharsets.ISO_8859_1)));
+                directory, FILE_NAME, ByteBuffer.wrap(text.getBytes(StandardCharsets.ISO_8859_1)));
     }
 }

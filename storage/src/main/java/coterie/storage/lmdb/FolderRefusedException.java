@@ -27,13 +27,13 @@ public final class FolderRefusedException extends IOException {
 
     private final Reason reason;
 
-    FolderRefusedException(Reason reason, Path folder, String why) {
-        super("data directory " + folder + " " + why);
+    FolderRefusedException(Reason reason, Path directory, String why) {
+        super("data directory " + directory + " " + why);
         this.reason = reason;
     }
 
-    FolderRefusedException(Reason reason, Path folder, String why, Throwable cause) {
-        super("data directory " + folder + " " + why, cause);
+    FolderRefusedException(Reason reason, Path directory, String why, Throwable cause) {
+        super("data directory " + directory + " " + why, cause);
         this.reason = reason;
     }
 

@@ -30,10 +30,10 @@ final class FolderSpace implements Space {
     private final long bytes;
     private boolean whole;
 
-    /** That of this folder, its reserve whole or not. */
-    FolderSpace(Path folder, long bytes) throws IOException {
-        this.disk = Files.getFileStore(folder);
-        this.file = folder.resolve(FILE_NAME);
+    /** That of this directory, its reserve whole or not. */
+    FolderSpace(Path directory, long bytes) throws IOException {
+        this.disk = Files.getFileStore(directory);
+        this.file = directory.resolve(FILE_NAME);
         this.bytes = bytes;
         if (Files.exists(file) && (Files.size(file) != bytes || isOfZeros())) {
             Files.delete(file);

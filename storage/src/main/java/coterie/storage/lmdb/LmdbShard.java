@@ -15,7 +15,7 @@ import java.util.random.RandomGenerator;
 record LmdbShard(Engine engine, LmdbTables tables, ShardThreads threads) {
 
     /**
-     * Opens the shard in a folder, and starts its threads.
+     * Opens the shard in a directory, and starts its threads.
      *
      * @param settings whose bound for hints is this shard's part
      * @param turns one for each of the node's writers that may work at once
@@ -24,7 +24,7 @@ record LmdbShard(Engine engine, LmdbTables tables, ShardThreads threads) {
      * @throws FolderRefusedException if the shard's files are damaged
      */
     static LmdbShard open(
-            Path folder,
+            Path directory,
             Partitioner partitioner,
             Mailbox mailbox,
             StorageSettings settings,
@@ -32,8 +32,8 @@ record LmdbShard(Engine engine, LmdbTables tables, ShardThreads threads) {
             LongSupplier wallMillis,
             RandomGenerator random)
             throws IOException {
-        String name = folder.getFileName().toString();
-        LmdbTables tables = LmdbTables.open(folder, settings);
+        String name = directory.getFileName().toString();
+        LmdbTables tables = LmdbTables.open(directory, settings);
         Prefetcher prefetcher =
                 new Prefetcher(
                         name,
@@ -48,8 +48,8 @@ record LmdbShard(Engine engine, LmdbTables tables, ShardThreads threads) {
                     Engine.open(
                             new Engine.Disk(
                                     tables,
-                                    SegmentFile.in(folder),
-                                    new FolderSpace(folder, settings.reserveBytes())),
+                                    SegmentFile.in(directory),
+                                    new FolderSpace(directory, settings.reserveBytes())),
                             threads,
                             partitioner,
                             settings);

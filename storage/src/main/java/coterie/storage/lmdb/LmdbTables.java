@@ -38,7 +38,7 @@ final class LmdbTables implements SortedTables {
 
     private static final int VIEWS = Reader.values().length + Prefetcher.THREADS + 1;
 
-    /** All views, and room for whoever looks at the folder with LMDB's own tools. */
+    /** All views, and room for whoever looks at the directory with LMDB's own tools. */
     private static final int MAX_READERS = VIEWS + 13;
 
     private static final int MAX_TABLES = 16;
@@ -75,12 +75,12 @@ final class LmdbTables implements SortedTables {
     }
 
     /**
-     * Opens the environment in a folder, which is made if there is none.
+     * Opens the environment in a directory, which is made if there is none.
      *
      * @throws FolderRefusedException if LMDB finds its files damaged
      */
-    static LmdbTables open(Path folder, StorageSettings settings) throws IOException {
-        Files.createDirectories(folder);
+    static LmdbTables open(Path directory, StorageSettings settings) throws IOException {
+        Files.createDirectories(directory);
         Env<ByteBuffer> env = null;
         try {
             env =
@@ -88,14 +88,14 @@ final class LmdbTables implements SortedTables {
                             .setMapSize(settings.map().initialBytes())
                             .setMaxDbs(MAX_TABLES)
                             .setMaxReaders(MAX_READERS)
-                            .open(folder.toFile(), EnvFlags.MDB_NOTLS, EnvFlags.MDB_NORDAHEAD);
+                            .open(directory.toFile(), EnvFlags.MDB_NOTLS, EnvFlags.MDB_NORDAHEAD);
             return new LmdbTables(env, settings.map().maxBytes());
         } catch (LmdbException e) {
             if (env != null) {
                 env.close();
             }
             throw new FolderRefusedException(
-                    Reason.DAMAGED, folder, "cannot be opened: " + Faults.reason(e), e);
+                    Reason.DAMAGED, directory, "cannot be opened: " + Faults.reason(e), e);
         }
     }
 

@@ -151,7 +151,7 @@ final class LmdbView implements SortedTables.View {
         lock.unlock();
     }
 
-    /** Ends the transaction for good. Only while locked. */
+    /** Ends the transaction permanently. Only while locked. */
     void dispose() {
         isOpen = false;
         transaction.renew(); // one that is reset would not be given back

@@ -27,7 +27,7 @@ import org.lmdbjava.TargetName;
  */
 final class NativeCode {
 
-    static final String FOLDER_NAME = "native";
+    static final String DIRECTORY_NAME = "native";
 
     private static final String LMDB = "lmdb.so";
 
@@ -42,44 +42,44 @@ final class NativeCode {
     /**
      * Loads it, unless this process has done so, and keeps it for the next start.
      *
-     * @throws IOException if neither the data folder nor that for temporary files allows it
+     * @throws IOException if neither the data directory nor that for temporary files allows it
      */
-    static synchronized void load(Path dataFolder) throws IOException {
-        Path within = dataFolder.resolve(FOLDER_NAME);
-        IOException refusal = refusal(within);
-        if (refusal != null && Faults.isNoSpace(refusal) && hasGivenUpReserve(dataFolder)) {
-            refusal = refusal(within);
+    static synchronized void load(Path dataDirectory) throws IOException {
+        Path within = dataDirectory.resolve(DIRECTORY_NAME);
+        IOException rejection = rejection(within);
+        if (rejection != null && Faults.isNoSpace(rejection) && hasGivenUpReserve(dataDirectory)) {
+            rejection = rejection(within);
         }
-        if (refusal != null) {
+        if (rejection != null) {
             remove(within);
         }
         if (!loaded) {
-            if (refusal == null) {
+            if (rejection == null) {
                 loadFrom(within);
             } else {
-                loadFromTemporary(refusal);
+                loadFromTemporary(rejection);
             }
             loaded = true;
         }
     }
 
-    /** A folder of an earlier version has no library yet. The shard makes its reserve again. */
-    private static boolean hasGivenUpReserve(Path dataFolder) throws IOException {
+    /** A directory of an earlier version has no library yet. The shard makes its reserve again. */
+    private static boolean hasGivenUpReserve(Path dataDirectory) throws IOException {
         return Files.deleteIfExists(
-                dataFolder.resolve(DataFolder.SHARD_PREFIX + 0).resolve(FolderSpace.FILE_NAME));
+                dataDirectory.resolve(DataFolder.SHARD_PREFIX + 0).resolve(FolderSpace.FILE_NAME));
     }
 
-    private static void loadFromTemporary(IOException refusal) throws IOException {
+    private static void loadFromTemporary(IOException rejection) throws IOException {
         Path place;
         try {
             place = Files.createTempDirectory("coterie-native-");
         } catch (IOException e) {
-            throw nowhere(refusal, e);
+            throw nowhere(rejection, e);
         }
         try {
-            IOException second = refusal(place);
+            IOException second = rejection(place);
             if (second != null) {
-                throw nowhere(refusal, second);
+                throw nowhere(rejection, second);
             }
             loadFrom(place);
         } finally {
@@ -110,8 +110,10 @@ final class NativeCode {
         }
     }
 
-    /** Has the files stand in a folder. Returns why they cannot be loaded from there, or null. */
-    private static @Nullable IOException refusal(Path place) {
+    /**
+     * Has the files stand in a directory. Returns why they cannot be loaded from there, or null.
+     */
+    private static @Nullable IOException rejection(Path place) {
         try {
             Files.createDirectories(place);
             List<Path> files = new ArrayList<>();
@@ -176,9 +178,9 @@ final class NativeCode {
         }
     }
 
-    private static void remove(Path folder) throws IOException {
-        if (Files.exists(folder)) {
-            try (Stream<Path> files = Files.walk(folder)) {
+    private static void remove(Path directory) throws IOException {
+        if (Files.exists(directory)) {
+            try (Stream<Path> files = Files.walk(directory)) {
                 for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                     Files.delete(file);
                 }

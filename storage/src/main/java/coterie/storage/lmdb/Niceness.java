@@ -21,7 +21,7 @@ final class Niceness {
 
     private Niceness() {}
 
-    /** Lowers the calling thread's priority for good. Where that fails it stays as it is. */
+    /** Lowers the calling thread's priority permanently. Where that fails it stays as it is. */
     @SuppressWarnings("restricted") // native access is granted to all, for LMDB
     static void yieldToClients() {
         if (!System.getProperty("os.name").toLowerCase(Locale.ROOT).contains("linux")) {

@@ -29,7 +29,7 @@ public final class RestoreTarget implements AutoCloseable {
                     "lost+found",
                     "pod-id",
                     ClaimedFolder.LOCK_NAME,
-                    NativeCode.FOLDER_NAME,
+                    NativeCode.DIRECTORY_NAME,
                     INPUT_NAME,
                     MARKER_NAME);
 

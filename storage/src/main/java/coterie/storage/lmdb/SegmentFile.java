@@ -30,8 +30,8 @@ final class SegmentFile implements Segment {
         this.bytes = bytes;
     }
 
-    /** Those of the shard in a folder. */
-    static Segments in(Path folder) {
+    /** Those of the shard in a directory. */
+    static Segments in(Path dir) {
         return new Segments() {
             @Override
             public long segmentBytes() {
@@ -40,19 +40,19 @@ final class SegmentFile implements Segment {
 
             @Override
             public List<Segment> open() throws IOException {
-                return openAll(folder);
+                return openAll(dir);
             }
 
             @Override
             public Segment create(int index, long bytes) throws IOException {
-                return SegmentFile.create(folder, index, bytes);
+                return SegmentFile.create(dir, index, bytes);
             }
         };
     }
 
-    private static List<Segment> openAll(Path folder) throws IOException {
+    private static List<Segment> openAll(Path dir) throws IOException {
         List<Segment> opened = new ArrayList<>();
-        try (Stream<Path> files = Files.list(folder)) {
+        try (Stream<Path> files = Files.list(dir)) {
             for (Path file : files.filter(SegmentFile::isOne).sorted().toList()) {
                 opened.add(open(file));
             }
@@ -80,8 +80,8 @@ final class SegmentFile implements Segment {
         return new SegmentFile(file, channel, channel.size() / PAGE_BYTES * PAGE_BYTES);
     }
 
-    private static SegmentFile create(Path folder, int index, long bytes) throws IOException {
-        Path file = folder.resolve(PREFIX + index);
+    private static SegmentFile create(Path dir, int index, long bytes) throws IOException {
+        Path file = dir.resolve(PREFIX + index);
         FileChannel channel =
                 FileChannel.open(
                         file,
@@ -95,7 +95,7 @@ final class SegmentFile implements Segment {
                 at += channel.write(zeros.clear().limit(length), at);
             }
             channel.force(true);
-            try (FileChannel directory = FileChannel.open(folder, StandardOpenOption.READ)) {
+            try (FileChannel directory = FileChannel.open(dir, StandardOpenOption.READ)) {
                 directory.force(true);
             }
             return new SegmentFile(file, channel, bytes);

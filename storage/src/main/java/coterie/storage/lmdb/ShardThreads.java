@@ -104,7 +104,7 @@ final class ShardThreads implements Host {
                 } finally {
                     turns.release();
                 }
-                writer.goOn();
+                writer.proceed();
             }
             if (!abandoned) {
                 writer.finish();

@@ -212,12 +212,12 @@ public final class CommitLog implements AutoCloseable {
         return segments.size() < before;
     }
 
-    private void dropSpareBeyond(long mostBytes) throws IOException {
+    private void dropSpareBeyond(long maxBytes) throws IOException {
         long spare = 0;
         for (Segment segment : List.copyOf(segments)) {
             if (!segment.equals(current) && isFree(segment)) {
                 spare += segment.bytes();
-                if (spare > mostBytes) {
+                if (spare > maxBytes) {
                     drop(segment);
                     spare -= segment.bytes();
                 }

@@ -68,7 +68,7 @@ public final class Forest {
         of(partition).distrust(firstLeaf, lastLeaf);
     }
 
-    /** Forgets all, for everything must be computed anew. */
+    /** Forgets all, for everything must be computed again. */
     public void distrustAll() {
         for (PartitionId partition : shape.partitioner().all()) {
             of(partition).distrust(0, shape.leaves() - 1);

@@ -9,8 +9,8 @@ import coterie.ring.PartitionId;
  * @param partition the partition of the leaves
  * @param firstLeaf the first leaf of the range
  * @param lastLeaf the last leaf of the range, inclusive
- * @param anew whether to mark all leaves of the range as untrusted first; set it only in the first
- *     step, or the rehash never ends
+ * @param fromScratch whether to mark all leaves of the range as untrusted first; set it only in the
+ *     first step, or the rehash never ends
  * @param maxRecords the maximum number of records, 1 to {@value #MAX_RECORDS}
  * @param maxBytes the size at which the step ends, although it always reads one record
  */
@@ -18,7 +18,7 @@ public record Rehash(
         PartitionId partition,
         int firstLeaf,
         int lastLeaf,
-        boolean anew,
+        boolean fromScratch,
         int maxRecords,
         long maxBytes) {
 

@@ -24,14 +24,14 @@ public record TreeShape(Partitioner partitioner) {
     static final int LEVEL_BITS = 4;
 
     /** Up to so many partitions there are 4,096 leaves in each, above it 256. */
-    private static final int MOST_WITH_DEEP_TREES = 256;
+    private static final int MAX_WITH_DEEP_TREES = 256;
 
     private static final int DEEP = 3;
     private static final int FLAT = 2;
 
     /** The level of the leaves. */
     public int depth() {
-        return partitioner.partitions() <= MOST_WITH_DEEP_TREES ? DEEP : FLAT;
+        return partitioner.partitions() <= MAX_WITH_DEEP_TREES ? DEEP : FLAT;
     }
 
     /** How many nodes a level has. */

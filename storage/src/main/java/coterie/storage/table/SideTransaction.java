@@ -96,7 +96,9 @@ public final class SideTransaction {
                     yield new Decision(change, () -> put(slot, before, record, counted));
                 }
                 boolean countsItself = update.countedAfter(false);
-                yield countsItself ? null : new Decision(Change.Dropped.DROPPED, () -> owe(slot));
+                yield countsItself
+                        ? null
+                        : new Decision(Change.Dropped.DROPPED, () -> notePendingRepair(slot));
             }
             case Change.Keep _
                     when before instanceof HeldHint.Found(Hint hint) && hint.counted() != counted ->
@@ -125,7 +127,7 @@ public final class SideTransaction {
             case HeldHint.Found(Hint hint) -> put(slot, hint, record, counted);
             case HeldHint.Missing _ -> putFirst(slot, record, counted);
             case HeldHint.Damaged _ -> {
-                owe(slot);
+                notePendingRepair(slot);
                 putFirst(slot, record, counted);
             }
         }
@@ -165,14 +167,14 @@ public final class SideTransaction {
             }
             case HeldHint.Damaged _ -> {
                 changes.remove(Table.HINTS, RowKeys.hint(slot));
-                owe(slot);
+                notePendingRepair(slot);
             }
         }
     }
 
     /**
      * A damaged hint does not tell its order number, so whoever overwrote one left its row here. A
-     * damaged row is written anew where its hint is sound.
+     * damaged row is written again where its hint is sound.
      */
     private void discard(Slot.Hint slot, HeldHint before, long order) {
         boolean isItsOwn = before instanceof HeldHint.Found(Hint hint) && hint.order() == order;
@@ -226,7 +228,7 @@ public final class SideTransaction {
         return over == null ? rows.get(table, key) : over.buffer();
     }
 
-    private void owe(Slot.Hint slot) {
+    private void notePendingRepair(Slot.Hint slot) {
         note(new Owed(terms.partitioner().of(slot.key()), slot.target(), Owed.Reason.MISSED_HINT));
     }
 

@@ -44,7 +44,7 @@ class CellCodecTest {
     }
 
     @Test
-    void whatIsCutShortIsRefused() {
+    void whatIsCutShortIsRejected() {
         byte[] bytes = CellCodec.encode(new byte[] {1, 2, 3});
         for (int length = 0; length < bytes.length; length++) {
             byte[] cut = Arrays.copyOf(bytes, length);

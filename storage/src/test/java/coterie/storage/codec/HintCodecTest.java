@@ -126,7 +126,7 @@ class HintCodecTest {
     }
 
     @Test
-    void bytesThatNothingOwedHasAreRefused() {
+    void bytesThatNothingOwedHasAreRejected() {
         for (String hex :
                 new String[] {
                     "",
@@ -145,7 +145,7 @@ class HintCodecTest {
     }
 
     @Test
-    void aRowInTheOrderOfHintsWithAForeignHashIsRefused() {
+    void aRowInTheOrderOfHintsWithAForeignHashIsRejected() {
         Output out = new Output();
         HintCodec.encode(out, new HintCodec.Row(1, 2, KEY));
         byte[] bytes = out.toBytes();

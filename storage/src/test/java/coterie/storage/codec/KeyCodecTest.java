@@ -104,7 +104,7 @@ class KeyCodecTest {
     }
 
     @Test
-    void bytesThatAreNoKeyAreRefused() {
+    void bytesThatAreNoKeyAreRejected() {
         byte[] bytes = recordKey(Key.of("b", new byte[] {1, 2, 3}));
         for (int length = 0; length < bytes.length; length++) {
             byte[] truncated = Arrays.copyOf(bytes, length);

@@ -122,7 +122,7 @@ class RecordCodecTest {
      * are harmless.
      */
     @Test
-    void alteredBytesWithARightChecksumAreRefusedOrReadInTheirOneForm() {
+    void alteredBytesWithARightChecksumAreRejectedOrReadInTheirOneForm() {
         Gen<List<Long>> attacks = Gen.lists(Gen.longs(), 2, 2);
         Property.forAll(
                 ATTACKS,

@@ -109,7 +109,7 @@ class TreeCodecTest {
     }
 
     @Test
-    void alteredBytesWithARightChecksumAreRefusedOrReadInTheirOneForm() {
+    void alteredBytesWithARightChecksumAreRejectedOrReadInTheirOneForm() {
         Property.forAll(
                 5_000,
                 Gen.longs(),

@@ -49,7 +49,7 @@ class VersionCodecTest {
     }
 
     @Test
-    void whatIsNotInItsOneFormIsRefused() {
+    void whatIsNotInItsOneFormIsRejected() {
         String one = "0000000000000001 05";
         String two = "0000000000000002 05";
         isMalformed("02" + two + one + "02 0000 0100 00", "not in order");
@@ -79,7 +79,7 @@ class VersionCodecTest {
     }
 
     @Test
-    void anyBytesAreRefusedOrReadInTheirOneForm() {
+    void anyBytesAreRejectedOrReadInTheirOneForm() {
         Property.forAll(
                 20_000,
                 Gen.bytes(0, 60),

@@ -65,7 +65,7 @@ class BacklogTest {
     void manySmallRowsFillItWhateverTheMemory() {
         Layers layers = new Layers(false, 0, new KeyedHash(1));
         Backlog large = new Backlog(layers, 1L << 30, new SplittableRandom(1));
-        for (int row = 0; row < Backlog.MOST_ROWS; row++) {
+        for (int row = 0; row < Backlog.MAX_ROWS; row++) {
             assertThat(large.isFull()).isFalse();
             MemtableTest.put(layers, "k" + row, null);
             MemtableTest.sync(layers);

@@ -103,7 +103,7 @@ final class LogEntryTest {
     }
 
     @Test
-    void whateverIsCutShortOrUnknownIsRefused() throws MalformedException {
+    void whateverIsCutShortOrUnknownIsRejected() throws MalformedException {
         String whole = FORMAT_1 + row(0, "key", "a1b2");
         assertThat(rows(whole)).hasSize(1);
         for (int length = 0; length < whole.length(); length += 2) {

@@ -73,7 +73,7 @@ final class PackTest {
     }
 
     @Test
-    void aValueThatWouldHarmTheNextRowIsRefused() {
+    void aValueThatWouldHarmTheNextRowIsRejected() {
         long row = pack.add(KEY, ByteBuffer.allocate(1));
 
         assertThatThrownBy(() -> pack.replace(row, ByteBuffer.allocate(2 + Pack.SPARE_BYTES)))

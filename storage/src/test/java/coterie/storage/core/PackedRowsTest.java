@@ -43,7 +43,7 @@ final class PackedRowsTest {
                     Pack pack = new Pack();
                     PackedRows packed = new PackedRows(pack, new KeyedHash(seed));
                     NavigableMap<String, Row> model = new TreeMap<>();
-                    while (model.size() < 3 * KeyOrder.MOST_RECENT) {
+                    while (model.size() < 3 * KeyOrder.MAX_RECENT) {
                         byte[] key = key(random);
                         Row row = random.nextInt(5) == 0 ? Row.REMOVED : row(random);
                         assertSame(

@@ -60,7 +60,7 @@ final class ShardStateTest {
     }
 
     @Test
-    void whateverIsDamagedOrNewerIsRefused() {
+    void whateverIsDamagedOrNewerIsRejected() {
         byte[] bytes = STATE.encode();
         for (int bit = 0; bit < bytes.length * Byte.SIZE; bit++) {
             byte[] altered = bytes.clone();

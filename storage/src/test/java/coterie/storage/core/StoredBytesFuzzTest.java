@@ -60,7 +60,7 @@ class StoredBytesFuzzTest {
     }
 
     @Test
-    void valuesAreReadOrRefused() throws IOException {
+    void valuesAreReadOrRejected() throws IOException {
         fuzz(golden("record-1-two-siblings"), bytes -> RecordCodec.decode(sealed(bytes)));
         fuzz(golden("hint-1"), HintCodec::decode);
         fuzz(golden("trees-1"), bytes -> TreeCodec.decode(sealed(bytes)));
@@ -69,7 +69,7 @@ class StoredBytesFuzzTest {
     }
 
     @Test
-    void keysAreReadOrRefused() {
+    void keysAreReadOrRejected() {
         Output hint = new Output();
         KeyCodec.encodeHintKey(hint, new NodeId("n1"), KEY);
         byte[] record = KeyCodec.recordKey(new PartitionId(1), KEY);
@@ -87,7 +87,7 @@ class StoredBytesFuzzTest {
     }
 
     @Test
-    void entriesOfTheLogAndBackupsAreReadOrRefused() {
+    void entriesOfTheLogAndBackupsAreReadOrRejected() {
         String row = "00" + "0002" + "0102" + "00000003" + "010203";
         String state =
                 HexFormat.of().toHexDigits((short) STATE.length) + HexFormat.of().formatHex(STATE);

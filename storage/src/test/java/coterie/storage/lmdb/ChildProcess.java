@@ -17,7 +17,7 @@ import java.util.function.Predicate;
 final class ChildProcess implements AutoCloseable {
 
     /** After which a test gives up on a child; nothing is measured by it. */
-    private static final long PATIENCE_SECONDS = 60;
+    private static final long TIMEOUT_SECONDS = 60;
 
     private final Process process;
     private final Writer input;
@@ -111,7 +111,7 @@ final class ChildProcess implements AutoCloseable {
 
     /** Waits for a line, also one that has come before. */
     synchronized String await(Predicate<String> wanted) throws InterruptedException {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         for (int from = 0; ; ) {
             for (; from < lines.size(); from++) {
                 if (wanted.test(lines.get(from))) {
@@ -128,7 +128,7 @@ final class ChildProcess implements AutoCloseable {
 
     /** Waits until so many lines have come, or the child has ended. */
     synchronized void awaitCount(int count) throws InterruptedException {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         while (lines.size() < count && !atEnd) {
             long left = TimeUnit.NANOSECONDS.toMillis(end - System.nanoTime());
             if (left <= 0) {
@@ -148,7 +148,7 @@ final class ChildProcess implements AutoCloseable {
 
     /** Waits for its end. */
     int awaitEnd() throws InterruptedException {
-        assert process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS) : "the child goes on";
+        assert process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS) : "the child goes on";
         reader.join();
         return process.exitValue();
     }

@@ -23,12 +23,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A process that writes is killed and started again on the same folder, over and over. */
+/** A process that writes is killed and started again on the same directory, over and over. */
 final class CrashTest {
 
     private static final long SEED = 20_261_121;
 
-    @TempDir Path folder;
+    @TempDir Path directory;
 
     /**
      * A write whose acknowledgement was seen, by which shard, after how many commits since its
@@ -78,7 +78,7 @@ final class CrashTest {
                     new ChildProcess(
                             CrashingWriter.class,
                             Map.of(),
-                            folder.toString(),
+                            directory.toString(),
                             seed,
                             durability.name())) {
                 child.await("ready"::equals);

@@ -47,9 +47,9 @@ import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The main class of a child process that is to be killed: says what its folder holds, then writes
- * until its end, and says of every write what it covers before it asks for it, when its dot is
- * shown, and when it is acknowledged.
+ * The main class of a child process that is to be killed: says what its directory holds, then
+ * writes until its end, and says of every write what it covers before it asks for it, when its dot
+ * is shown, and when it is acknowledged.
  *
  * <p>Lines: {@code incarnation SHARD ID SEQUENCE}, {@code held KEY SIBLINGS}, {@code hint KEY
  * SIBLINGS}, {@code ready}, then {@code covers KEY CONTEXT}, {@code shown KEY SIBLING}, {@code
@@ -89,11 +89,11 @@ final class CrashingWriter {
                         .withDurability(Durability.valueOf(args[2]), Duration.ofMillis(20));
         NodeId node = new NodeId("n1");
         ClusterId cluster = ClusterId.of(List.of(node), Shop.PARTITIONER.partitions());
-        DataFolder folder = DataFolder.open(Path.of(args[0]), cluster, node, settings);
+        DataFolder directory = DataFolder.open(Path.of(args[0]), cluster, node, settings);
         List<Runnable> starts = new ArrayList<>();
         for (int shard = 0; shard < 2; shard++) {
             ExecutorService mailbox = Executors.newSingleThreadExecutor();
-            Engine engine = folder.openShard(shard, Shop.PARTITIONER, mailbox::execute);
+            Engine engine = directory.openShard(shard, Shop.PARTITIONER, mailbox::execute);
             say(
                     "incarnation "
                             + shard
@@ -104,7 +104,7 @@ final class CrashingWriter {
             List<Key> keys = new ArrayList<>();
             for (int i = 0; i < KEYS; i++) {
                 Key key = Shop.key("k" + i);
-                if (folder.shardMap().shardOf(Shop.PARTITIONER.of(key)) == shard) {
+                if (directory.shardMap().shardOf(Shop.PARTITIONER.of(key)) == shard) {
                     keys.add(key);
                 }
             }

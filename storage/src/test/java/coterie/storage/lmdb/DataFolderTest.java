@@ -45,7 +45,7 @@ final class DataFolderTest {
         open(CLUSTER, N1, SETTINGS).close();
     }
 
-    private void assertRefused(ThrowingCallable opening, Reason reason, String why) {
+    private void assertRejected(ThrowingCallable opening, Reason reason, String why) {
         assertThatThrownBy(opening)
                 .isInstanceOfSatisfying(
                         FolderRefusedException.class, e -> assertThat(e.reason()).isEqualTo(reason))
@@ -66,15 +66,15 @@ final class DataFolderTest {
     }
 
     @Test
-    void theNumberOfShardsIsFixedWhenTheFolderIsMade() throws IOException {
+    void theNumberOfShardsIsFixedWhenTheDirectoryIsMade() throws IOException {
         long id;
-        try (DataFolder folder = open(CLUSTER, N1, SETTINGS)) {
-            assertThat(folder.shardMap()).isEqualTo(new ShardMap(3));
-            id = folder.folderId();
+        try (DataFolder directory = open(CLUSTER, N1, SETTINGS)) {
+            assertThat(directory.shardMap()).isEqualTo(new ShardMap(3));
+            id = directory.directoryId();
         }
-        try (DataFolder folder = open(CLUSTER, N1, StorageSettings.defaults(5))) {
-            assertThat(folder.shardMap()).isEqualTo(new ShardMap(3));
-            assertThat(folder.folderId()).isEqualTo(id);
+        try (DataFolder directory = open(CLUSTER, N1, StorageSettings.defaults(5))) {
+            assertThat(directory.shardMap()).isEqualTo(new ShardMap(3));
+            assertThat(directory.directoryId()).isEqualTo(id);
         }
     }
 
@@ -88,19 +88,19 @@ final class DataFolderTest {
     }
 
     @Test
-    void aFolderInUseIsRefused() throws IOException {
+    void aDirectoryInUseIsRejected() throws IOException {
         DataFolder first = open(CLUSTER, N1, SETTINGS);
-        assertRefused(
+        assertRejected(
                 () -> open(CLUSTER, N1, SETTINGS), Reason.IN_USE, "in use by another process");
         first.close();
         make();
     }
 
     @Test
-    void aFolderOfAnotherClusterIsRefusedByName() throws IOException {
+    void aDirectoryOfAnotherClusterIsRejectedByName() throws IOException {
         make();
         ClusterId other = ClusterId.of(List.of(N1), 8);
-        assertRefused(
+        assertRejected(
                 () -> open(other, N1, SETTINGS),
                 Reason.OTHER_CLUSTER,
                 "belongs to the cluster "
@@ -110,36 +110,36 @@ final class DataFolderTest {
     }
 
     @Test
-    void aFolderOfAnotherNodeIsRefusedByName() throws IOException {
+    void aDirectoryOfAnotherNodeIsRejectedByName() throws IOException {
         make();
-        assertRefused(
+        assertRejected(
                 () -> open(CLUSTER, N2, SETTINGS),
                 Reason.OTHER_NODE,
                 "belongs to the node n1, but this node is n2");
     }
 
     @Test
-    void aFolderOfTheFormatWithoutALogOpensAndIsOneWithALogFromThenOn() throws IOException {
+    void aDirectoryOfTheFormatWithoutALogOpensAndIsOneWithALogFromThenOn() throws IOException {
         Files.createDirectories(path());
         FolderLabel label = new FolderLabel(CLUSTER, N1, new ShardMap(3), 7);
         label.write(path(), 1);
-        try (DataFolder folder = open(CLUSTER, N1, SETTINGS)) {
-            assertThat(folder.folderId()).isEqualTo(7);
+        try (DataFolder directory = open(CLUSTER, N1, SETTINGS)) {
+            assertThat(directory.directoryId()).isEqualTo(7);
         }
         assertThat(Files.readString(path().resolve(FolderLabel.FILE_NAME))).contains("format 2");
         assertThat(FolderLabel.read(path())).isEqualTo(label);
-        try (DataFolder folder = open(CLUSTER, N1, SETTINGS)) {
-            folder.finishUpgrade();
+        try (DataFolder directory = open(CLUSTER, N1, SETTINGS)) {
+            directory.finishUpgrade();
         }
         open(CLUSTER, N1, SETTINGS).close();
         assertThat(FolderLabel.read(path()).format()).isEqualTo(3);
     }
 
     @Test
-    void aFolderOfANewerFormatIsRefusedByName() throws IOException {
+    void aDirectoryOfANewerFormatIsRejectedByName() throws IOException {
         make();
         new FolderLabel(CLUSTER, N1, new ShardMap(3), 7).write(path(), FolderLabel.FORMAT + 1);
-        assertRefused(
+        assertRejected(
                 () -> open(CLUSTER, N1, SETTINGS),
                 Reason.NEWER_FORMAT,
                 "has format 5, but this version supports only formats up to");
@@ -154,7 +154,7 @@ final class DataFolderTest {
             byte[] damaged = bytes.clone();
             damaged[i] ^= 1;
             Files.write(file, damaged);
-            assertRefused(
+            assertRejected(
                     () -> open(CLUSTER, N1, SETTINGS),
                     Reason.DAMAGED,
                     "is corrupt: its file coterie.folder");
@@ -169,24 +169,24 @@ final class DataFolderTest {
         Path file = path().resolve(FolderLabel.FILE_NAME);
         byte[] bytes = Files.readAllBytes(file);
         Files.write(file, Arrays.copyOf(bytes, bytes.length / 2));
-        assertRefused(() -> open(CLUSTER, N1, SETTINGS), Reason.DAMAGED, "is corrupt");
+        assertRejected(() -> open(CLUSTER, N1, SETTINGS), Reason.DAMAGED, "is corrupt");
     }
 
     @Test
-    void shardsWithoutALabelAreNotTakenForAnEmptyFolder() throws IOException {
+    void shardsWithoutALabelAreNotTakenForAnEmptyDirectory() throws IOException {
         Files.createDirectories(path().resolve("shard-0"));
-        assertRefused(
+        assertRejected(
                 () -> open(CLUSTER, N1, SETTINGS),
                 Reason.DAMAGED,
                 "its file coterie.folder is missing");
     }
 
     @Test
-    void aShardWhoseFileIsNotLmdbsIsRefused() throws IOException {
-        try (DataFolder folder = open(CLUSTER, N1, SETTINGS)) {
+    void aShardWhoseFileIsNotLmdbsIsRejected() throws IOException {
+        try (DataFolder directory = open(CLUSTER, N1, SETTINGS)) {
             Files.createDirectories(path().resolve("shard-0"));
             Files.write(path().resolve("shard-0").resolve("data.mdb"), new byte[20_000]);
-            assertThatThrownBy(() -> folder.openShard(0, new Partitioner(8), Runnable::run))
+            assertThatThrownBy(() -> directory.openShard(0, new Partitioner(8), Runnable::run))
                     .isInstanceOf(FolderRefusedException.class)
                     .hasMessageContaining("shard-0");
         }
@@ -200,20 +200,20 @@ final class DataFolderTest {
     }
 
     private List<Long> runOnce() throws IOException {
-        try (DataFolder folder = open(CLUSTER, N1, SETTINGS)) {
+        try (DataFolder directory = open(CLUSTER, N1, SETTINGS)) {
             for (int shard = 0; shard < 3; shard++) {
-                Engine engine = folder.openShard(shard, new Partitioner(8), Runnable::run);
+                Engine engine = directory.openShard(shard, new Partitioner(8), Runnable::run);
                 CompletableFuture<Boolean> closed = new CompletableFuture<>();
                 engine.close(() -> closed.complete(true));
                 closed.join();
             }
-            return folder.incarnations();
+            return directory.incarnations();
         }
     }
 
     private long fileIdentity() throws IOException {
-        try (DataFolder folder = open(CLUSTER, N1, SETTINGS)) {
-            return folder.fileIdentity();
+        try (DataFolder directory = open(CLUSTER, N1, SETTINGS)) {
+            return directory.fileIdentity();
         }
     }
 

@@ -25,9 +25,9 @@ class DiskWaitsTest {
     private static final int BYTES = 1 << 20;
     private static final int POSIX_FADV_DONTNEED = 4;
 
-    @TempDir Path folder;
+    @TempDir Path directory;
 
-    // What is loaded between two questions might come from the disk as well, so it is little.
+    // What is loaded between two requests might come from the disk as well, so it is little.
 
     @Test
     void whoReadsWhatIsNotInMemoryHasWaited() throws Throwable {
@@ -54,8 +54,8 @@ class DiskWaitsTest {
     }
 
     private MappedByteBuffer notInMemory() throws Throwable {
-        assumeFalse(Files.getFileStore(folder).type().equals("tmpfs"));
-        Path file = folder.resolve("file");
+        assumeFalse(Files.getFileStore(directory).type().equals("tmpfs"));
+        Path file = directory.resolve("file");
         byte[] ones = new byte[BYTES];
         Arrays.fill(ones, (byte) 1);
         Files.write(file, ones);

@@ -10,14 +10,14 @@ import org.junit.jupiter.api.io.TempDir;
 
 class DurableFileTest {
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     private Path path() {
-        return folder.resolve("file");
+        return directory.resolve("file");
     }
 
     private DurableFile file() {
-        return new DurableFile(folder, "file");
+        return new DurableFile(directory, "file");
     }
 
     private static void assertHolds(DurableFile file, byte... bytes) throws IOException {
@@ -40,7 +40,7 @@ class DurableFileTest {
     @Test
     void holdsWhatWasWrittenBeforeWhereAWriteWasCutShort() throws IOException {
         file().write(new byte[] {1, 2, 3});
-        Files.write(folder.resolve("file.tmp"), new byte[] {9});
+        Files.write(directory.resolve("file.tmp"), new byte[] {9});
         assertHolds(file(), (byte) 1, (byte) 2, (byte) 3);
         file().write(new byte[] {5});
         assertHolds(file(), (byte) 5);

@@ -56,13 +56,13 @@ class FolderImageTest {
             claimed.restore(0, new ByteArrayInputStream(rows()), true);
             claimed.label(CLUSTER, NODE, 1, 2);
         }
-        DataFolder folder = DataFolder.open(path, CLUSTER, NODE, StorageSettings.defaults(1));
+        DataFolder directory = DataFolder.open(path, CLUSTER, NODE, StorageSettings.defaults(1));
         try {
-            Engine engine = folder.openShard(0, new Partitioner(1), Runnable::run);
+            Engine engine = directory.openShard(0, new Partitioner(1), Runnable::run);
             assertThat(engine.incarnation()).isNotEqualTo(7);
             assertThat(engine.startedEmpty()).isTrue();
         } finally {
-            folder.abandon();
+            directory.abandon();
         }
     }
 }

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 @Tag("fuzzing")
 class FolderLabelFuzzTest {
     @Test
-    void aLabelWithARightChecksumIsReadOrRefused() {
+    void aLabelWithARightChecksumIsReadOrRejected() {
         Fuzz.texts(
                 List.of(
                         "format 2\ncluster 00000000000000aa\nnode n1\nshards 2\nrelease 2\nfolder ff"),

@@ -13,28 +13,28 @@ final class FolderSpaceTest {
 
     private static final int BYTES = (2 << 20) + 5;
 
-    @TempDir Path folder;
+    @TempDir Path directory;
 
     private Path file() {
-        return folder.resolve(FolderSpace.FILE_NAME);
+        return directory.resolve(FolderSpace.FILE_NAME);
     }
 
     @Test
     void theReserveTakesItsSpaceAlsoOnADiskThatCompresses() throws IOException {
-        new FolderSpace(folder, BYTES).rebuildReserve();
+        new FolderSpace(directory, BYTES).rebuildReserve();
         assertThat(file()).hasSize(BYTES);
         try (Deflater deflater = new Deflater(Deflater.BEST_COMPRESSION)) {
             deflater.setInput(Files.readAllBytes(file()));
             deflater.finish();
             assertThat(deflater.deflate(new byte[2 * BYTES])).isGreaterThanOrEqualTo(BYTES);
         }
-        assertThat(new FolderSpace(folder, BYTES).hasReserve()).isTrue();
+        assertThat(new FolderSpace(directory, BYTES).hasReserve()).isTrue();
     }
 
     @Test
     void aReserveOfZerosIsMadeAnew() throws IOException {
         Files.write(file(), new byte[BYTES]);
-        assertThat(new FolderSpace(folder, BYTES).hasReserve()).isFalse();
+        assertThat(new FolderSpace(directory, BYTES).hasReserve()).isFalse();
         assertThat(file()).doesNotExist();
     }
 }

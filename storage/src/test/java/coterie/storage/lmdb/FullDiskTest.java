@@ -28,10 +28,10 @@ final class FullDiskTest {
             StorageSettings.defaults(1).withReserveBytes(RESERVE_BYTES);
     private static final UpdateOutcome FULL = new UpdateOutcome.Rejected(Cause.FULL);
 
-    @TempDir Path folder;
+    @TempDir Path directory;
 
     private Path disk() {
-        return folder.resolve("disk");
+        return directory.resolve("disk");
     }
 
     @BeforeEach

@@ -31,12 +31,12 @@ final class GrowthTest {
     private static final StorageSettings SETTINGS = StorageSettings.defaults(1).withReserveBytes(0);
     private static final int VALUE_BYTES = 32 << 10;
 
-    @TempDir Path folder;
+    @TempDir Path directory;
 
     @Test
     @Timeout(60)
     void theMapGrowsWhileReadersReadAndNothingIsLost() throws Exception {
-        try (Shop shop = new Shop(folder, SETTINGS.withMap(1 << 20, 1 << 30), new Random(1))) {
+        try (Shop shop = new Shop(directory, SETTINGS.withMap(1 << 20, 1 << 30), new Random(1))) {
             shop.update(Shop.key("k0"), Shop.put(VALUE_BYTES));
             long incarnation = shop.engine.incarnation();
             AtomicBoolean done = new AtomicBoolean();
@@ -83,7 +83,7 @@ final class GrowthTest {
     /** LMDB looks into its map for that, which is elsewhere once it has grown. */
     @Test
     void theEndOfTheFileIsAskedWhileTheMapGrows() throws Exception {
-        try (LmdbTables tables = LmdbTables.open(folder, SETTINGS)) {
+        try (LmdbTables tables = LmdbTables.open(directory, SETTINGS)) {
             AtomicBoolean done = new AtomicBoolean();
             Thread growing =
                     Thread.ofPlatform()
@@ -107,8 +107,8 @@ final class GrowthTest {
     }
 
     @Test
-    void aQueueFullOfBytesRefusesMore() throws IOException {
-        try (Shop shop = new Shop(folder, SETTINGS.withQueue(1_000, 100_000), new Random(1))) {
+    void aQueueFullOfBytesRejectsMore() throws IOException {
+        try (Shop shop = new Shop(directory, SETTINGS.withQueue(1_000, 100_000), new Random(1))) {
             List<CompletableFuture<UpdateOutcome>> outcomes = new ArrayList<>();
             Inside.holdingQueue(
                     shop.engine,
@@ -133,7 +133,7 @@ final class GrowthTest {
 
     @Test
     void oneTransactionTakesNoMoreThanItsLimit() throws IOException {
-        try (Shop shop = new Shop(folder, SETTINGS, new Random(1))) {
+        try (Shop shop = new Shop(directory, SETTINGS, new Random(1))) {
             List<CompletableFuture<UpdateOutcome>> outcomes = new ArrayList<>();
             Inside.holdingQueue(
                     shop.engine,
@@ -152,7 +152,7 @@ final class GrowthTest {
 
     @Test
     void whatComesWhileAnotherShardHasTheTurnSharesOneGroup() throws IOException {
-        try (Shop shop = new Shop(folder, SETTINGS, new Random(1))) {
+        try (Shop shop = new Shop(directory, SETTINGS, new Random(1))) {
             shop.turns.acquireUninterruptibly();
             List<CompletableFuture<UpdateOutcome>> outcomes = new ArrayList<>();
             for (int i = 0; i < 10; i++) {
@@ -174,14 +174,14 @@ final class GrowthTest {
     void damagedStateRenewsTheIncarnationAndKeepsTheRecords() throws IOException {
         Key key = Shop.key("k");
         long before;
-        try (Shop shop = new Shop(folder, SETTINGS, new Random(1))) {
+        try (Shop shop = new Shop(directory, SETTINGS, new Random(1))) {
             before = shop.engine.incarnation();
             shop.update(key, Shop.put("v"));
         }
-        try (LmdbTables tables = LmdbTables.open(folder, SETTINGS)) {
+        try (LmdbTables tables = LmdbTables.open(directory, SETTINGS)) {
             tables.damage(Table.SHARD, Inside.STATE_KEY);
         }
-        try (Shop shop = new Shop(folder, SETTINGS, new Random(2))) {
+        try (Shop shop = new Shop(directory, SETTINGS, new Random(2))) {
             assertThat(shop.engine.incarnation()).isNotEqualTo(before);
             assertThat(shop.read(key).siblings().values()).hasSize(1);
         }
@@ -190,18 +190,18 @@ final class GrowthTest {
     @Test
     void asyncWritesAreCommittedByThemselvesAndByAShutdown() throws IOException {
         StorageSettings async = SETTINGS.withDurability(Durability.ASYNC, Duration.ofMillis(5));
-        try (Shop shop = new Shop(folder, async, new Random(1))) {
+        try (Shop shop = new Shop(directory, async, new Random(1))) {
             shop.update(Shop.key("k0"), Shop.put("v"));
             while (shop.engine.statistics().commits() == 0) {
                 Thread.onSpinWait();
             }
         }
         StorageSettings never = SETTINGS.withDurability(Durability.ASYNC, Duration.ofHours(1));
-        try (Shop shop = new Shop(folder, never, new Random(2))) {
+        try (Shop shop = new Shop(directory, never, new Random(2))) {
             shop.update(Shop.key("k1"), Shop.put("v"));
             assertThat(shop.engine.statistics().commits()).isZero();
         }
-        try (Shop shop = new Shop(folder, SETTINGS, new Random(3))) {
+        try (Shop shop = new Shop(directory, SETTINGS, new Random(3))) {
             assertThat(shop.engine.statistics().keys()).isEqualTo(2);
         }
     }
@@ -209,7 +209,7 @@ final class GrowthTest {
     @Test
     void asyncWritesAreCommittedEarlyWhenThereAreManyBytes() throws IOException {
         StorageSettings never = SETTINGS.withDurability(Durability.ASYNC, Duration.ofHours(1));
-        try (Shop shop = new Shop(folder, never, new Random(2))) {
+        try (Shop shop = new Shop(directory, never, new Random(2))) {
             for (long bytes = 0; bytes <= never.overlayBytes(); bytes += 1 << 20) {
                 assertThat(shop.engine.statistics().commits()).isZero();
                 shop.update(Shop.key("k" + bytes), Shop.put(1 << 20));

@@ -10,14 +10,14 @@ import org.junit.jupiter.api.io.TempDir;
 /** In async durability, with an interval so long that everything is read from the overlay. */
 final class LmdbAsyncReadContractTest extends StorageReadContract {
 
-    @TempDir Path folder;
+    @TempDir Path directory;
 
     private int opened;
 
     @Override
     protected EngineHarness open(EngineHarness.Bounds bounds) {
         return new LmdbHarness(
-                folder.resolve("folder-" + ++opened),
+                directory.resolve("folder-" + ++opened),
                 bounds,
                 Durability.ASYNC,
                 Duration.ofHours(1));

@@ -26,10 +26,10 @@ final class LmdbEngineTest {
 
     private static final StorageSettings SETTINGS = StorageSettings.defaults(1).withReserveBytes(0);
 
-    @TempDir Path folder;
+    @TempDir Path directory;
 
     private Shop open() throws IOException {
-        return new Shop(folder, SETTINGS, new Random(7));
+        return new Shop(directory, SETTINGS, new Random(7));
     }
 
     @Test

@@ -28,12 +28,12 @@ import org.jspecify.annotations.Nullable;
 final class LmdbHarness implements EngineHarness {
 
     private static final long RESERVE_BYTES = 1 << 20;
-    private static final long PATIENCE_SECONDS = 60;
+    private static final long TIMEOUT_SECONDS = 60;
 
     private final StorageSettings settings;
     private final Random random = new Random(42);
     private final LinkedBlockingQueue<Runnable> posted = new LinkedBlockingQueue<>();
-    private final Path folder;
+    private final Path directory;
     private long capacityBytes;
     private LmdbShard shard;
     private volatile long wallMillis;
@@ -45,7 +45,7 @@ final class LmdbHarness implements EngineHarness {
     }
 
     LmdbHarness(Path parent, Bounds bounds, Durability durability, Duration interval) {
-        this.folder = parent.resolve("shard-0");
+        this.directory = parent.resolve("shard-0");
         this.capacityBytes = bounds.capacityBytes();
         this.settings =
                 StorageSettings.defaults(1)
@@ -60,7 +60,7 @@ final class LmdbHarness implements EngineHarness {
         long most = capacityBytes + RESERVE_BYTES + Inside.HEADROOM_BYTES;
         try {
             return LmdbShard.open(
-                    folder,
+                    directory,
                     PARTITIONER,
                     this::post,
                     settings.withMap(1 << 20, most),
@@ -83,7 +83,7 @@ final class LmdbHarness implements EngineHarness {
 
     @Override
     public void runUntil(BooleanSupplier done) {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         while (!done.getAsBoolean()) {
             try {
                 Runnable task = posted.poll(end - System.nanoTime(), TimeUnit.NANOSECONDS);

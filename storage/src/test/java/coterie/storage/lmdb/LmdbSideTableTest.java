@@ -45,10 +45,10 @@ final class LmdbSideTableTest {
     private static final Owed OWED =
             new Owed(Shop.PARTITIONER.of(KEY), N2, Owed.Reason.MISSED_HINT);
 
-    @TempDir Path folder;
+    @TempDir Path directory;
 
     private Shop open(StorageSettings settings) throws IOException {
-        return new Shop(folder, settings, new Random(7));
+        return new Shop(directory, settings, new Random(7));
     }
 
     private static UpdateOutcome update(Shop shop, Slot slot, Update update) {
@@ -149,7 +149,7 @@ final class LmdbSideTableTest {
         NodeId node = new NodeId("n1");
         ClusterId cluster = ClusterId.of(List.of(node), Shop.PARTITIONER.partitions());
         StorageSettings two = StorageSettings.defaults(2).withReserveBytes(0).withHintBytes(4_000);
-        try (DataFolder data = DataFolder.open(folder.resolve("data"), cluster, node, two)) {
+        try (DataFolder data = DataFolder.open(directory.resolve("data"), cluster, node, two)) {
             Engine engine = data.openShard(0, Shop.PARTITIONER, Runnable::run);
             assertThat(updated(engine, Shop.put(1_000))).isInstanceOf(UpdateOutcome.Durable.class);
             assertThat(updated(engine, Shop.put(1_000)))

@@ -7,12 +7,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class LmdbTreeContractTest extends StorageTreeContract {
 
-    @TempDir Path folder;
+    @TempDir Path directory;
 
     private int opened;
 
     @Override
     protected EngineHarness open(EngineHarness.Bounds bounds) {
-        return new LmdbHarness(folder.resolve("folder-" + ++opened), bounds);
+        return new LmdbHarness(directory.resolve("folder-" + ++opened), bounds);
     }
 }

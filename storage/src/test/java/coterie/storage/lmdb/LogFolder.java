@@ -10,7 +10,7 @@ public final class LogFolder {
 
     private LogFolder() {}
 
-    public static Segments of(Path folder) {
-        return SegmentFile.in(folder);
+    public static Segments of(Path directory) {
+        return SegmentFile.in(directory);
     }
 }

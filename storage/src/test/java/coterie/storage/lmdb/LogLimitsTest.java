@@ -29,10 +29,10 @@ final class LogLimitsTest {
     private static final StorageSettings SETTINGS =
             StorageSettings.defaults(1).withReserveBytes(0).withOverlayBytes(OVERLAY_BYTES);
 
-    @TempDir Path folder;
+    @TempDir Path directory;
 
     private long logBytes() throws IOException {
-        try (Stream<Path> files = Files.list(folder)) {
+        try (Stream<Path> files = Files.list(directory)) {
             return files.filter(file -> file.getFileName().toString().startsWith("log-"))
                     .mapToLong(LogLimitsTest::size)
                     .sum();
@@ -49,7 +49,7 @@ final class LogLimitsTest {
 
     @Test
     void aHotKeyFillsTheLogNoFurtherThanItsBound() throws IOException {
-        try (Shop shop = new Shop(folder, SETTINGS, new Random(1))) {
+        try (Shop shop = new Shop(directory, SETTINGS, new Random(1))) {
             long written = 0;
             long bound = 2 * Inside.LOG_FACTOR * OVERLAY_BYTES + 2 * LogFolder.SEGMENT_BYTES;
             while (written < 4 * bound) {
@@ -76,7 +76,7 @@ final class LogLimitsTest {
     @Test
     void noMoreGathersInMemoryThanTwiceTheBoundAndThenWritesWait() throws Exception {
         CountDownLatch hold = new CountDownLatch(1);
-        try (Shop shop = new Shop(folder, SETTINGS, new Random(1))) {
+        try (Shop shop = new Shop(directory, SETTINGS, new Random(1))) {
             shop.shard.threads().beforeCommits(() -> await(hold));
             List<CompletableFuture<UpdateOutcome>> outcomes = new ArrayList<>();
             for (int i = 0; !isWaitingForLmdb(); i++) {
@@ -102,15 +102,16 @@ final class LogLimitsTest {
     }
 
     /**
-     * The folder is copied while LMDB has not taken anything over: as a killed process leaves it.
+     * The directory is copied while LMDB has not taken anything over: as a killed process leaves
+     * it.
      */
     @Test
     void whatIsOnItsWayIntoLmdbIsInTheLogStill() throws Exception {
         CountDownLatch hold = new CountDownLatch(1);
-        Path copy = folder.resolve("copy");
+        Path copy = directory.resolve("copy");
         List<String> acknowledged = new ArrayList<>();
         StorageSettings larger = SETTINGS.withOverlayBytes(2 * LogFolder.SEGMENT_BYTES);
-        try (Shop shop = new Shop(folder.resolve("shard"), larger, new Random(1))) {
+        try (Shop shop = new Shop(directory.resolve("shard"), larger, new Random(1))) {
             shop.shard.threads().beforeCommits(() -> await(hold));
             long enough = surelyGathers(larger.overlayBytes()) - 3 * VALUE_BYTES;
             while (Inside.waitingBytes(shop.engine) < enough) {
@@ -119,7 +120,7 @@ final class LogLimitsTest {
                         .isInstanceOf(UpdateOutcome.Durable.class);
                 acknowledged.add(name);
             }
-            copy(folder.resolve("shard"), copy);
+            copy(directory.resolve("shard"), copy);
             hold.countDown();
         }
         try (Shop shop = new Shop(copy, larger, new Random(2))) {
@@ -148,7 +149,7 @@ final class LogLimitsTest {
     }
 
     private boolean isWaitingForLmdb() {
-        String writer = folder.getFileName() + "-writer";
+        String writer = directory.getFileName() + "-writer";
         return Thread.getAllStackTraces().entrySet().stream()
                 .filter(thread -> thread.getKey().getName().equals(writer))
                 .flatMap(thread -> Arrays.stream(thread.getValue()))

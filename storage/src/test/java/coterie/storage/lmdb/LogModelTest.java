@@ -48,11 +48,11 @@ final class LogModelTest {
     private static final int ROUNDS = 4;
     private static final int STEPS = 60;
 
-    @TempDir Path folder;
+    @TempDir Path directory;
 
     @Test
     void whateverHappensNothingAcknowledgedIsLostAndAllViewsAgree() {
-        Property.forAll(8, Gen.longs(), seed -> new Run(seed, folder.resolve("s" + seed)).run());
+        Property.forAll(8, Gen.longs(), seed -> new Run(seed, directory.resolve("s" + seed)).run());
     }
 
     private static final class Run {

@@ -47,7 +47,7 @@ final class LogReadersTest {
     private static final int KEYS = 50;
     private static final int ROUNDS = 200;
 
-    @TempDir Path folder;
+    @TempDir Path directory;
 
     private static Content number(long number) {
         return new Content("a/b", ByteBuffer.allocate(Long.BYTES).putLong(number).array());
@@ -61,7 +61,7 @@ final class LogReadersTest {
 
     @Test
     void nothingGoesBackAndNothingIsMissed() throws Exception {
-        try (Shop shop = new Shop(folder, SETTINGS, new Random(1));
+        try (Shop shop = new Shop(directory, SETTINGS, new Random(1));
                 ExecutorService threads = Executors.newCachedThreadPool()) {
             AtomicLong[] acknowledged = new AtomicLong[KEYS];
             Arrays.setAll(acknowledged, _ -> new AtomicLong());
@@ -114,7 +114,7 @@ final class LogReadersTest {
     @Test
     void aHintThatIsTakenOverIsHiddenFromNobody() throws Exception {
         NodeId target = new NodeId("n2");
-        try (Shop shop = new Shop(folder, SETTINGS, new Random(2));
+        try (Shop shop = new Shop(directory, SETTINGS, new Random(2));
                 ExecutorService threads = Executors.newCachedThreadPool()) {
             update(shop, new Slot.Hint(target, Shop.key("other")), keep(foreign(1)));
             AtomicReference<Key> present = new AtomicReference<>();

@@ -38,14 +38,14 @@ final class LogReplayTest {
 
     private static final Path LOG = Path.of("log-0");
 
-    @TempDir Path folder;
+    @TempDir Path directory;
 
     private Path shard() {
-        return folder.resolve("shard");
+        return directory.resolve("shard");
     }
 
     private Path copy() {
-        return folder.resolve("copy");
+        return directory.resolve("copy");
     }
 
     private Shop open(Path path) throws IOException {

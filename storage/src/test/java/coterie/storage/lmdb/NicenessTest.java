@@ -40,9 +40,9 @@ final class NicenessTest {
     }
 
     @Test
-    void aShardsDrainYields(@TempDir Path folder)
+    void aShardsDrainYields(@TempDir Path directory)
             throws IOException, ExecutionException, InterruptedException {
-        try (Shop shop = new Shop(folder, StorageSettings.defaults(1), new Random(1))) {
+        try (Shop shop = new Shop(directory, StorageSettings.defaults(1), new Random(1))) {
             FutureTask<Integer> ofDrain = new FutureTask<>(NicenessTest::ofThisThread);
             shop.shard.threads().beforeCommits(ofDrain);
 

@@ -32,7 +32,7 @@ class PrefetcherTest {
     private static final int VALUE_BYTES = 100_000;
     private static final int TOO_LONG = 10_000;
 
-    @TempDir Path folder;
+    @TempDir Path directory;
     private LmdbTables tables;
     private Prefetcher prefetcher;
     private volatile boolean onDisk = true;
@@ -42,11 +42,11 @@ class PrefetcherTest {
     @BeforeEach
     void openAShardWithOneRecordOfSeveralPages() throws Exception {
         StorageSettings settings = StorageSettings.defaults(1).withReserveBytes(0);
-        try (Shop shop = new Shop(folder, settings, new Random(1))) {
+        try (Shop shop = new Shop(directory, settings, new Random(1))) {
             assertThat(shop.update(KEY, Shop.put(VALUE_BYTES)))
                     .isInstanceOf(UpdateOutcome.Durable.class);
         }
-        tables = LmdbTables.open(folder, settings);
+        tables = LmdbTables.open(directory, settings);
         prefetcher = prefetcher(PrefetcherTest::recordKey);
     }
 

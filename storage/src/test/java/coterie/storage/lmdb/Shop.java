@@ -40,10 +40,10 @@ final class Shop implements AutoCloseable {
     final LmdbShard shard;
     final Engine engine;
 
-    Shop(Path folder, StorageSettings settings, RandomGenerator random) throws IOException {
+    Shop(Path directory, StorageSettings settings, RandomGenerator random) throws IOException {
         shard =
                 LmdbShard.open(
-                        folder, PARTITIONER, mailbox::execute, settings, turns, () -> 0, random);
+                        directory, PARTITIONER, mailbox::execute, settings, turns, () -> 0, random);
         engine = shard.engine();
     }
 
@@ -93,9 +93,9 @@ final class Shop implements AutoCloseable {
         return ask(answer -> engine.scan(scan, answer));
     }
 
-    private <T> T ask(Consumer<Consumer<T>> question) {
+    private <T> T ask(Consumer<Consumer<T>> request) {
         CompletableFuture<T> answer = new CompletableFuture<>();
-        question.accept(answer::complete);
+        request.accept(answer::complete);
         return answer.join();
     }
 

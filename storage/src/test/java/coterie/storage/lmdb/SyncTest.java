@@ -22,19 +22,19 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("ci")
 final class SyncTest {
 
-    @TempDir Path folder;
+    @TempDir Path directory;
 
     private Path control() throws IOException {
-        return Files.createDirectories(folder.resolve("control"));
+        return Files.createDirectories(directory.resolve("control"));
     }
 
     private ChildProcess start() throws IOException, InterruptedException {
-        Path library = folder.resolve("disk.so");
+        Path library = directory.resolve("disk.so");
         if (!Files.exists(library)) {
             assumeTrue(
                     hasCompiler(),
                     "gcc is missing, so the disk cannot be put under the test's control");
-            Path source = folder.resolve("disk.c");
+            Path source = directory.resolve("disk.c");
             try (InputStream text = SyncTest.class.getResourceAsStream("disk.c")) {
                 Files.copy(Objects.requireNonNull(text), source);
             }
@@ -54,7 +54,10 @@ final class SyncTest {
                 Map.of("LD_PRELOAD", library.toString(), "DISK_CONTROL", control().toString());
         ChildProcess child =
                 new ChildProcess(
-                        CommandedStore.class, environment, folder.resolve("shard").toString(), "0");
+                        CommandedStore.class,
+                        environment,
+                        directory.resolve("shard").toString(),
+                        "0");
         child.await("ready"::equals);
         child.send("put plum warm"); // the log's first segment is made with it
         child.await("durable warm"::equals);

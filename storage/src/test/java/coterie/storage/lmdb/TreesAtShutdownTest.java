@@ -24,24 +24,24 @@ final class TreesAtShutdownTest {
     private static final int KEYS = 1_000;
     private static final StorageSettings SETTINGS = StorageSettings.defaults(1).withReserveBytes(0);
 
-    @TempDir Path folder;
+    @TempDir Path directory;
 
     @Test
     void theMapGrowsForTheTreesAndNothingIsLost() throws IOException {
         List<TreeView> before;
         long usedBytes;
-        try (Shop shop = new Shop(folder, SETTINGS, new Random(1))) {
+        try (Shop shop = new Shop(directory, SETTINGS, new Random(1))) {
             writeAll(shop);
             before = roots(shop);
             // The map is made as small as it can be, with no room but for what is there.
             shop.shard.tables().grow(1);
-            usedBytes = Files.size(folder.resolve("data.mdb"));
+            usedBytes = Files.size(directory.resolve("data.mdb"));
         }
 
-        assertThat(Files.size(folder.resolve("data.mdb")))
+        assertThat(Files.size(directory.resolve("data.mdb")))
                 .as("the trees are beyond the end of the map as it was")
                 .isGreaterThan(usedBytes);
-        try (Shop shop = new Shop(folder, SETTINGS, new Random(2))) {
+        try (Shop shop = new Shop(directory, SETTINGS, new Random(2))) {
             assertThat(shop.engine.statistics().keys()).isEqualTo(KEYS);
             assertThat(digests(roots(shop))).isEqualTo(digests(before));
             assertThat(roots(shop)).allMatch(TreeView::trusted);

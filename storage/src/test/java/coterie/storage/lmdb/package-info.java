@@ -1,4 +1,4 @@
-/** Tests of the data folder and of the engine over LMDB, also with processes that are killed. */
+/** Tests of the data directory and of the engine over LMDB, also with processes that are killed. */
 @NullMarked
 package coterie.storage.lmdb;
 

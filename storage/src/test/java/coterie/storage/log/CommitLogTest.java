@@ -21,10 +21,10 @@ final class CommitLogTest {
     private static final long RUN = 0xABCD_EF01_2345_6789L;
     private static final int HALF_A_SEGMENT = (int) LogFolder.SEGMENT_BYTES / 2 - Header.BYTES;
 
-    @TempDir Path folder;
+    @TempDir Path directory;
 
     private CommitLog open(long run) throws IOException {
-        CommitLog log = CommitLog.open(LogFolder.of(folder));
+        CommitLog log = CommitLog.open(LogFolder.of(directory));
         log.begin(run);
         return log;
     }
@@ -44,15 +44,15 @@ final class CommitLogTest {
     }
 
     private Tail tail(long run, long after) throws IOException {
-        return CommitLog.open(LogFolder.of(folder)).tail(run, after);
+        return CommitLog.open(LogFolder.of(directory)).tail(run, after);
     }
 
     private Path file(int segment) {
-        return folder.resolve("log-" + segment);
+        return directory.resolve("log-" + segment);
     }
 
     private List<Path> files() throws IOException {
-        try (Stream<Path> files = Files.list(folder)) {
+        try (Stream<Path> files = Files.list(directory)) {
             return files.sorted().toList();
         }
     }
@@ -86,7 +86,7 @@ final class CommitLogTest {
     @Test
     void aLogThatIsNotThereIsEmpty() throws IOException {
         assertThat(tail(RUN, 0).numbers()).isEmpty();
-        assertThat(CommitLog.open(LogFolder.of(folder)).latest().numbers()).isEmpty();
+        assertThat(CommitLog.open(LogFolder.of(directory)).latest().numbers()).isEmpty();
         assertThat(files()).isEmpty();
     }
 
@@ -196,7 +196,7 @@ final class CommitLogTest {
             append(log, 7);
             append(log, 8);
         }
-        Tail latest = CommitLog.open(LogFolder.of(folder)).latest();
+        Tail latest = CommitLog.open(LogFolder.of(directory)).latest();
         assertThat(latest.numbers()).containsExactly(7L, 8L);
         assertThat(latest.isDamaged()).isFalse();
     }

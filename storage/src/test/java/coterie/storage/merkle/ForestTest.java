@@ -183,7 +183,7 @@ class ForestTest {
     }
 
     @Test
-    void anImageOfAnotherShapeAndANodeThatIsNotThereAreRefused() {
+    void anImageOfAnotherShapeAndANodeThatIsNotThereAreRejected() {
         Forest forest = new Forest(FLAT, true);
         assertThatThrownBy(() ->
                         forest.restore(PARTITION, new TreeImage(4_096, new BitSet(), List.of())))

@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** Leaves computed anew in small steps, while the store changes and its records take damage. */
+/** Leaves computed again in small steps, while the store changes and its records take damage. */
 class RehashTest {
 
     private static final Comparator<Key> ORDER =

@@ -62,7 +62,7 @@ class TreeShapeTest {
     }
 
     @Test
-    void aNodeThatIsNotThereIsRefused() {
+    void aNodeThatIsNotThereIsRejected() {
         TreeShape shape = new TreeShape(new Partitioner(64));
         assertThat(shape.contains(3, 4_095)).isTrue();
         assertThat(shape.contains(0, 0)).isTrue();
