@@ -2,19 +2,19 @@ package coterie.benchmarks;
 
 import coterie.benchmarks.growth.GrowthCommand;
 import coterie.benchmarks.harness.BenchmarkCommand;
-import coterie.benchmarks.harness.Progress;
+import coterie.benchmarks.harness.ProgressPrinter;
 import coterie.benchmarks.harness.TableOptions;
-import coterie.benchmarks.load.Bench;
 import coterie.benchmarks.load.ClusterOptions;
 import coterie.benchmarks.load.Contexts;
 import coterie.benchmarks.load.JvmFlags;
+import coterie.benchmarks.load.LoadBenchmark;
+import coterie.benchmarks.load.LoadPlan;
+import coterie.benchmarks.load.LoadPlanOptions;
 import coterie.benchmarks.load.LoadReport;
-import coterie.benchmarks.load.Plan;
-import coterie.benchmarks.load.PlanOptions;
 import coterie.benchmarks.load.ProcessCluster;
 import coterie.benchmarks.load.RepairCommand;
 import coterie.benchmarks.load.RunResult;
-import coterie.benchmarks.load.Subject;
+import coterie.benchmarks.load.SystemUnderTest;
 import coterie.benchmarks.load.Variant;
 import coterie.benchmarks.load.VariantOptions;
 import coterie.benchmarks.outside.OutsideCommand;
@@ -74,7 +74,7 @@ public final class BenchCommand extends BenchmarkCommand implements Subcommand {
 
     @Mixin private final VariantOptions variantOptions = new VariantOptions();
 
-    @Mixin private final PlanOptions planOptions = new PlanOptions();
+    @Mixin private final LoadPlanOptions planOptions = new LoadPlanOptions();
 
     @Option(
             names = "--load",
@@ -136,9 +136,9 @@ public final class BenchCommand extends BenchmarkCommand implements Subcommand {
 
     @Override
     protected int run() throws InterruptedException {
-        Progress progress = new Progress(err());
+        ProgressPrinter progress = new ProgressPrinter(err());
         try {
-            Plan plan = planOptions.plan();
+            LoadPlan plan = planOptions.plan();
             List<RunResult> results = dev ? ofItsOwn(plan, progress) : measure(plan, progress);
             if (results.isEmpty()) {
                 return 1;
@@ -155,7 +155,7 @@ public final class BenchCommand extends BenchmarkCommand implements Subcommand {
         }
     }
 
-    private List<RunResult> ofItsOwn(Plan plan, Progress progress)
+    private List<RunResult> ofItsOwn(LoadPlan plan, ProgressPrinter progress)
             throws IOException, InterruptedException {
         try (ProcessCluster cluster = new ProcessCluster(launcher)) {
             cluster.startDev(DEV_NODES, ClusterOptions.FIRST_PORT, List.of(), List.of());
@@ -164,19 +164,19 @@ public final class BenchCommand extends BenchmarkCommand implements Subcommand {
     }
 
     /** Empty where some keys could not be loaded. */
-    private List<RunResult> measure(Plan plan, Progress progress)
+    private List<RunResult> measure(LoadPlan plan, ProgressPrinter progress)
             throws IOException, InterruptedException {
         List<Variant> variants = variantOptions.variants();
-        Bench bench = new Bench(plan, progress);
-        List<Bench.Trial> trials = new ArrayList<>();
+        LoadBenchmark bench = new LoadBenchmark(plan, progress);
+        List<LoadBenchmark.Trial> trials = new ArrayList<>();
         if (!bareOnly) {
-            Subject cluster = clusterOptions.cluster(plan.bucket(), plan.keys());
+            SystemUnderTest cluster = clusterOptions.cluster(plan.bucket(), plan.keys());
             Map<Boolean, Contexts> byKeySpace = new HashMap<>();
             for (Variant variant : variants) {
                 boolean isStrong = variant.quorums().isStrong();
                 boolean isFirst = !byKeySpace.containsKey(isStrong);
                 Contexts contexts = byKeySpace.computeIfAbsent(isStrong, _ -> contexts(plan));
-                trials.add(new Bench.Trial(variant, cluster, contexts));
+                trials.add(new LoadBenchmark.Trial(variant, cluster, contexts));
                 if (load && isFirst && !bench.load(trials.getLast())) {
                     progress.line("some keys could not be loaded");
                     return List.of();
@@ -186,7 +186,7 @@ public final class BenchCommand extends BenchmarkCommand implements Subcommand {
         try (ProcessCluster bareServer = bare || bareOnly ? startBare(plan, trials) : null) {
             if (bareServer != null) {
                 trials.addFirst(
-                        new Bench.Trial(
+                        new LoadBenchmark.Trial(
                                 variantOptions.bare(), bareServer.subject(), contexts(plan)));
             }
             return bench.measure(trials);
@@ -194,14 +194,15 @@ public final class BenchCommand extends BenchmarkCommand implements Subcommand {
     }
 
     /** Under the flags of a node that is measured, so far as one is known. */
-    private ProcessCluster startBare(Plan plan, List<Bench.Trial> trials) throws IOException {
+    private ProcessCluster startBare(LoadPlan plan, List<LoadBenchmark.Trial> trials)
+            throws IOException {
         List<Long> nodes =
                 trials.isEmpty() ? List.of() : trials.getFirst().subject().processes().pids();
         return new ProcessCluster()
                 .startBare(plan.valueBytes(), bareEventLoops, JvmFlags.ofFirst(nodes));
     }
 
-    private static Contexts contexts(Plan plan) {
+    private static Contexts contexts(LoadPlan plan) {
         return new Contexts(plan.keys(), plan.contextsPerClient());
     }
 }

@@ -32,7 +32,7 @@ final class AcceptLossCommand implements Subcommand {
         client.client()
                 .request("POST", "/v1/cluster/accept-loss?epoch=" + epoch, Map.of(), new byte[0])
                 .successful();
-        try (Console console = new Console()) {
+        try (StandardOutput console = new StandardOutput()) {
             console.line("accepted; 'status' shows the partitions that remain to be fetched");
         }
         return 0;

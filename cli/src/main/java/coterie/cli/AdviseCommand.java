@@ -59,7 +59,7 @@ final class AdviseCommand extends DocumentCommand<Advice> {
     }
 
     @Override
-    void print(Advice advice, Console console) {
+    void print(Advice advice, StandardOutput console) {
         Advice.Setting cheapest = advice.cheapest();
         if (cheapest == null) {
             console.line(
@@ -70,7 +70,7 @@ final class AdviseCommand extends DocumentCommand<Advice> {
                             + " are needed");
             return;
         }
-        Advice.Wish wish = advice.wish();
+        Advice.Goal wish = advice.wish();
         String percent =
                 BigDecimal.valueOf(wish.freshPercent()).stripTrailingZeros().toPlainString();
         console.line(
@@ -85,7 +85,7 @@ final class AdviseCommand extends DocumentCommand<Advice> {
                                         advice.samples())
                         + (advice.warning() == null ? "" : "; but " + advice.warning()));
         console.line("");
-        new Table<>(advice.settings())
+        new TextTable<>(advice.settings())
                 .column("R", Advice.Setting::r)
                 .column("W", Advice.Setting::w)
                 .column("STALE %", Advice.Setting::stalePercent)

@@ -6,7 +6,7 @@ import coterie.client.CoterieException;
 import coterie.client.Request;
 import coterie.client.Response;
 import coterie.http.document.ClusterDocument;
-import coterie.http.edge.PercentText;
+import coterie.http.edge.PercentEncoding;
 import coterie.ring.Key;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -122,7 +122,7 @@ final class ApiClient {
      * @param contentType the type of the body, or null
      */
     @SuppressWarnings("ArrayRecordComponent") // compared by nobody
-    record Answer(
+    record ApiResponse(
             int status,
             @Nullable String context,
             @Nullable String tag,
@@ -134,7 +134,7 @@ final class ApiClient {
          *
          * @throws ProblemException where it is one
          */
-        Answer successful() {
+        ApiResponse successful() {
             // Nodes never redirect, so a request that a proxy redirects has not reached one.
             if (status > 300 && status != 304) {
                 throw ProblemException.of(this);
@@ -144,7 +144,7 @@ final class ApiClient {
 
         /** The document of a successful response. */
         <T> T as(Class<T> type) {
-            return Documents.read(successful().body(), type);
+            return AdminDocuments.read(successful().body(), type);
         }
 
         /** Whether a node, and not a proxy, says that this very key has no value. */
@@ -154,7 +154,7 @@ final class ApiClient {
         }
 
         /** The same, but that there is nothing counts as an answer, too. */
-        Answer successfulOrAbsent() {
+        ApiResponse successfulOrAbsent() {
             return status == 404 ? this : successful();
         }
     }
@@ -164,7 +164,7 @@ final class ApiClient {
      *
      * @throws UnreachableException where no answer comes
      */
-    Answer request(
+    ApiResponse request(
             String method, String target, Map<String, String> headers, byte @Nullable [] body) {
         return begin(method, target, headers, body).get();
     }
@@ -175,7 +175,7 @@ final class ApiClient {
      *
      * @throws UnreachableException where no answer comes; the same where the rest of it does not
      */
-    Supplier<Answer> begin(
+    Supplier<ApiResponse> begin(
             String method, String target, Map<String, String> headers, byte @Nullable [] body) {
         Response response =
                 open(new Request(method, target, headers, body == null ? new byte[0] : body));
@@ -219,9 +219,9 @@ final class ApiClient {
         }
     }
 
-    private static Answer answer(Response response) {
+    private static ApiResponse answer(Response response) {
         try {
-            return new Answer(
+            return new ApiResponse(
                     response.status(),
                     response.header("Coterie-Context"),
                     response.header("ETag"),
@@ -248,10 +248,10 @@ final class ApiClient {
                         bucket,
                         ("/" + UUID.randomUUID() + "//a/./b/../c")
                                 .getBytes(StandardCharsets.UTF_8));
-        Answer answer =
+        ApiResponse answer =
                 request(
                         "GET",
-                        KeySpace.ORDINARY.path(bucket, probe.bytes()),
+                        KeySpacePath.ORDINARY.path(bucket, probe.bytes()),
                         Map.of("Coterie-R", "one"),
                         null);
         if (!answer.isAbsenceOf(probe)) {
@@ -270,11 +270,11 @@ final class ApiClient {
 
     /** A bucket's properties. */
     JsonNode properties(String bucket) {
-        String name = PercentText.encodeForTarget(bucket.getBytes(StandardCharsets.UTF_8));
+        String name = PercentEncoding.encodeForTarget(bucket.getBytes(StandardCharsets.UTF_8));
         return document("/v1/buckets/" + name);
     }
 
-    Answer get(String target) {
+    ApiResponse get(String target) {
         return request("GET", target, Map.of(), null);
     }
 }

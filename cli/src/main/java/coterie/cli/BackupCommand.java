@@ -133,7 +133,7 @@ final class BackupCommand implements Subcommand {
             }
             if (read > 0) {
                 out.write(bytes, from, read);
-                Console.check();
+                StandardOutput.check();
                 count += read;
                 int kept = Math.max(0, END_BYTES - read);
                 System.arraycopy(last, END_BYTES - kept, last, 0, kept);

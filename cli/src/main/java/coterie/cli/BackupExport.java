@@ -5,10 +5,10 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import coterie.cli.ClusterExport.Part;
-import coterie.http.ExportedForms;
+import coterie.cli.ExportIndex.Part;
+import coterie.http.ExportDocuments;
 import coterie.http.keys.ObjectDocument;
-import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.api.BucketProperties;
 import coterie.ring.Key;
 import coterie.server.BackupReader;
@@ -49,9 +49,9 @@ final class BackupExport implements BackupReader.Visitor {
 
     /** Returns the number of keys. */
     long write(BackupReader backups) throws IOException {
-        AgreedState agreed = backups.agreed();
+        ClusterMetadata agreed = backups.agreed();
         // Unfinished until the end, whichever parts there turn out to be.
-        ClusterExport.begin(SOURCE, Map.of(), List.of(new Part("unknown", false)))
+        ExportIndex.begin(SOURCE, Map.of(), List.of(new Part("unknown", false)))
                 .save(directory, 0, null, 0);
         omissions.clear();
         backups.missing().forEach(id -> omissions.add(Omissions.Kind.MISSING_MEMBER, id));
@@ -59,7 +59,7 @@ final class BackupExport implements BackupReader.Visitor {
         JsonMapper json = new JsonMapper();
         agreed.buckets()
                 .forEach((bucket, own) -> {
-                    properties.put(bucket, json.valueToTree(ExportedForms.properties(own)));
+                    properties.put(bucket, json.valueToTree(ExportDocuments.properties(own)));
                     noteMissing(backups, own.n(), bucket);
                 });
         noteMissing(backups, BucketProperties.DEFAULT.n(), "all without properties");
@@ -73,7 +73,7 @@ final class BackupExport implements BackupReader.Visitor {
                 channel.force(true);
             }
         }
-        ClusterExport.begin(SOURCE, properties, List.copyOf(files.keySet()))
+        ExportIndex.begin(SOURCE, properties, List.copyOf(files.keySet()))
                 .save(directory, files.size(), null, 0);
         return keys;
     }
@@ -88,7 +88,7 @@ final class BackupExport implements BackupReader.Visitor {
 
     @Override
     public void ordinary(Key key, Siblings siblings) throws IOException {
-        add(new Part(key.bucket(), false), ExportedForms.objectDocument(key, siblings));
+        add(new Part(key.bucket(), false), ExportDocuments.objectDocument(key, siblings));
     }
 
     @Override

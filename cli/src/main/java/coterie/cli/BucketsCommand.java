@@ -20,8 +20,8 @@ final class BucketsCommand extends DocumentCommand<BucketsDocument> {
     }
 
     @Override
-    void print(BucketsDocument document, Console console) {
-        new Table<>(document.buckets())
+    void print(BucketsDocument document, StandardOutput console) {
+        new TextTable<>(document.buckets())
                 .column("BUCKET", Bucket::name)
                 .column("KIND", bucket -> bucket.strong() ? "strong" : "ordinary")
                 .column("N", bucket -> bucket.property("n"))

@@ -15,7 +15,7 @@ import picocli.CommandLine.Command;
 final class CancelCommand extends ChangeCommand {
 
     @Override
-    Wish wish() {
-        return new Wish("POST", "/v1/cluster/cancel", false, Map.of());
+    ChangeCall changeCall() {
+        return new ChangeCall("POST", "/v1/cluster/cancel", false, Map.of());
     }
 }

@@ -39,10 +39,10 @@ abstract class ChangeCommand implements Subcommand {
      * @param force whether to force the change
      * @param body the fields of the JSON body, or empty for no body
      */
-    record Wish(String method, String path, boolean force, Map<String, Object> body) {
+    record ChangeCall(String method, String path, boolean force, Map<String, Object> body) {
 
-        static Wish post(String member, String action, boolean force) {
-            return new Wish("POST", path(member) + "/" + action, force, Map.of());
+        static ChangeCall post(String member, String action, boolean force) {
+            return new ChangeCall("POST", path(member) + "/" + action, force, Map.of());
         }
 
         static String path(String member) {
@@ -51,14 +51,14 @@ abstract class ChangeCommand implements Subcommand {
     }
 
     /** What is asked for. */
-    abstract Wish wish();
+    abstract ChangeCall changeCall();
 
     @Override
     public final Integer call() throws IOException {
         ApiClient api = client.client();
-        ApiClient.Answer answer = send(api, wish());
+        ApiClient.ApiResponse answer = send(api, changeCall());
         PlanDocument plan = answer.as(PlanDocument.class);
-        try (Console console = new Console()) {
+        try (StandardOutput console = new StandardOutput()) {
             if (json) {
                 console.write(answer.body());
                 console.line("");
@@ -69,7 +69,7 @@ abstract class ChangeCommand implements Subcommand {
         return wait && !dryRun ? new ChangeWatch(api, plan).untilItEnds() : 0;
     }
 
-    private ApiClient.Answer send(ApiClient api, Wish wish) throws IOException {
+    private ApiClient.ApiResponse send(ApiClient api, ChangeCall wish) throws IOException {
         StringBuilder target = new StringBuilder(wish.path());
         target.append("?dryRun=").append(dryRun);
         if (wish.force()) {

@@ -2,8 +2,8 @@ package coterie.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import coterie.cli.ClusterExport.Part;
-import coterie.http.ExportedForms;
+import coterie.cli.ExportIndex.Part;
+import coterie.http.ExportDocuments;
 import coterie.http.admin.BackupSource;
 import coterie.http.document.BucketsDocument;
 import coterie.http.document.ClusterDocument;
@@ -67,8 +67,8 @@ final class ClusterBuckets {
         return missing;
     }
 
-    ClusterExport export() {
-        return ClusterExport.begin(any.cluster(), properties, parts.stream().toList());
+    ExportIndex export() {
+        return ExportIndex.begin(any.cluster(), properties, parts.stream().toList());
     }
 
     private void askMember(String address) throws InterruptedException {
@@ -94,7 +94,7 @@ final class ClusterBuckets {
 
     /** For a cluster behind a load balancer or a tunnel. Returns whether the list is complete. */
     private boolean askThroughGivenNode() throws InterruptedException {
-        ApiClient.Answer first = any.get("/v1/buckets");
+        ApiClient.ApiResponse first = any.get("/v1/buckets");
         if (first.status() != 200 || !KeyPages.parse(first.body()).has("buckets")) {
             return false;
         }
@@ -102,7 +102,7 @@ final class ClusterBuckets {
         Thread.sleep(REPORT_REUSE);
         BucketsDocument list = any.get("/v1/buckets").as(BucketsDocument.class);
         JsonMapper json = new JsonMapper();
-        JsonNode defaults = json.valueToTree(ExportedForms.properties(BucketProperties.DEFAULT));
+        JsonNode defaults = json.valueToTree(ExportDocuments.properties(BucketProperties.DEFAULT));
         for (BucketsDocument.Bucket bucket : list.buckets()) {
             parts.add(new Part(bucket.name(), bucket.strong()));
             if (bucket.strong()) {

@@ -51,7 +51,7 @@ final class ConfigCommand {
         public Integer call() {
             SettingSources sources = node.sources();
             var _ = Settings.from(sources);
-            new Table<>(List.of(Setting.values()))
+            new TextTable<>(List.of(Setting.values()))
                     .column("# setting", one -> line(one, sources.text(one)))
                     .column(
                             "# from",

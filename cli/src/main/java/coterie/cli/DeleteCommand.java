@@ -30,7 +30,7 @@ final class DeleteCommand implements Subcommand {
     @Override
     public Integer call() {
         Map<String, String> headers = consistency.headers(acknowledgements);
-        KeySpace space = strong.space();
+        KeySpacePath space = strong.space();
         condition.addTo(headers, space);
         fence.addTo(headers);
         client.client().request("DELETE", place.path(space), headers, null).successful();

@@ -100,9 +100,9 @@ final class DevCommand implements Subcommand {
                             + ", which is deleted on exit");
         }
         LocalCluster cluster =
-                new LocalCluster(nodes, httpPort, directory, settings, NodeProcess.host());
-        NodeProcess.End end =
-                new NodeProcess.End(() -> {
+                new LocalCluster(nodes, httpPort, directory, settings, NodeRuntime.host());
+        NodeRuntime.ShutdownHook end =
+                new NodeRuntime.ShutdownHook(() -> {
                     cluster.stop();
                     if (given == null) {
                         remove(directory);
@@ -138,7 +138,7 @@ final class DevCommand implements Subcommand {
     }
 
     /** Ends with standard input, which may well be closed from the start; the cluster goes on. */
-    private static void takeCommands(LocalCluster cluster, NodeProcess.End end) {
+    private static void takeCommands(LocalCluster cluster, NodeRuntime.ShutdownHook end) {
         try (BufferedReader in =
                 new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
             for (String line = in.readLine(); line != null; line = in.readLine()) {
@@ -205,7 +205,7 @@ final class DevCommand implements Subcommand {
 
     private static List<String> status(LocalCluster cluster) {
         List<NodeId> nodes = cluster.nodes();
-        return new Table<>(nodes)
+        return new TextTable<>(nodes)
                 .column("NODE", NodeId::value)
                 .column("STATE", node -> state(cluster.running(node)))
                 .column("HTTP", node -> cluster.urls().get(nodes.indexOf(node)))

@@ -22,12 +22,12 @@ abstract class DocumentCommand<T> implements Subcommand {
     @Override
     public final Integer call() {
         byte[] document = client.client().get(path + query()).successful().body();
-        try (Console console = new Console()) {
+        try (StandardOutput console = new StandardOutput()) {
             if (json) {
                 console.write(document);
                 console.line("");
             } else {
-                print(Documents.read(document, type), console);
+                print(AdminDocuments.read(document, type), console);
             }
         }
         return 0;
@@ -43,5 +43,5 @@ abstract class DocumentCommand<T> implements Subcommand {
     }
 
     /** Prints the document for people. */
-    abstract void print(T document, Console console);
+    abstract void print(T document, StandardOutput console);
 }

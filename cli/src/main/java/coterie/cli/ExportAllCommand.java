@@ -82,8 +82,8 @@ final class ExportAllCommand implements Subcommand {
     }
 
     /** The unfinished export of this source in the directory, or null if there is none. */
-    private @Nullable ClusterExport unfinished(String source) throws IOException {
-        ClusterExport export = ClusterExport.in(Files.createDirectories(directory));
+    private @Nullable ExportIndex unfinished(String source) throws IOException {
+        ExportIndex export = ExportIndex.in(Files.createDirectories(directory));
         if (export != null && (export.isFinished() || !export.cluster().equals(source))) {
             throw new ProblemException(
                     "not-exported: "
@@ -121,7 +121,7 @@ final class ExportAllCommand implements Subcommand {
     /** Returns the number of access tokens. */
     private int fromCluster(Omissions omissions) throws IOException, InterruptedException {
         ApiClient api = client.client();
-        ClusterExport begun = unfinished(api.cluster());
+        ExportIndex begun = unfinished(api.cluster());
         // This also requires the admin role, without which /v1/buckets would hide buckets.
         int tokens = api.get("/v1/tokens").as(TokensDocument.class).tokens().size();
         ClusterBuckets buckets = new ClusterBuckets(api, allowsMissing);
@@ -129,7 +129,7 @@ final class ExportAllCommand implements Subcommand {
         if (begun == null) {
             omissions.clear();
         }
-        ClusterExport export =
+        ExportIndex export =
                 begun == null ? buckets.export() : begun.resumed(buckets.export(), directory);
         buckets.missing().forEach(id -> omissions.add(Omissions.Kind.MISSING_MEMBER, id));
         omissions.save();
@@ -143,7 +143,7 @@ final class ExportAllCommand implements Subcommand {
     }
 
     private static void reportHints(ApiClient api) {
-        ApiClient.Answer safety = api.get("/v1/cluster/safety");
+        ApiClient.ApiResponse safety = api.get("/v1/cluster/safety");
         long hints = 0;
         if (safety.status() == 200) {
             for (JsonNode node : KeyPages.parse(safety.body()).path("nodes")) {
@@ -163,13 +163,13 @@ final class ExportAllCommand implements Subcommand {
      * How many replicas must respond: all primaries, since a single one may have acknowledged a
      * write, less the members that are down. Null if that leaves none.
      */
-    private @Nullable String replies(ApiClient api, ClusterExport.Part part, int missing) {
+    private @Nullable String replies(ApiClient api, ExportIndex.Part part, int missing) {
         if (missing == 0 || part.strong()) {
             return "all";
         }
         Map<String, String> headers = new HashMap<>(timeout.headers());
         headers.put("Coterie-R", "all");
-        ApiClient.Answer probe =
+        ApiClient.ApiResponse probe =
                 api.request("GET", part.space().path(part.bucket()) + "?limit=1", headers, null);
         int replicas =
                 probe.status() == 503 ? KeyPages.parse(probe.body()).path("required").asInt() : 0;
@@ -181,9 +181,9 @@ final class ExportAllCommand implements Subcommand {
     }
 
     private void export(
-            ApiClient api, ClusterExport export, int number, int missing, Omissions omissions)
+            ApiClient api, ExportIndex export, int number, int missing, Omissions omissions)
             throws IOException {
-        ClusterExport.Part part = export.parts().get(number);
+        ExportIndex.Part part = export.parts().get(number);
         try (FileOutputStream out =
                 new FileOutputStream(export.file(directory, number).toFile(), true)) {
             FileChannel file = out.getChannel();

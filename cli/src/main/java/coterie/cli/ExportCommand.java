@@ -1,6 +1,6 @@
 package coterie.cli;
 
-import coterie.http.edge.PercentText;
+import coterie.http.edge.PercentEncoding;
 import coterie.http.edge.ProblemCode;
 import coterie.ring.Key;
 import java.util.ArrayDeque;
@@ -45,10 +45,10 @@ final class ExportCommand implements Subcommand {
     @Override
     public Integer call() {
         ApiClient api = client.client();
-        KeySpace space = strong.space();
+        KeySpacePath space = strong.space();
         AtomicLong listed = new AtomicLong();
         AtomicLong deleted = new AtomicLong();
-        try (Console console = new Console()) {
+        try (StandardOutput console = new StandardOutput()) {
             export(
                     api,
                     space,
@@ -67,15 +67,15 @@ final class ExportCommand implements Subcommand {
                             + deleted);
         }
         boolean isEmpty = listed.get() == deleted.get();
-        if (space == KeySpace.ORDINARY || isEmpty) {
+        if (space == KeySpacePath.ORDINARY || isEmpty) {
             reportOtherKeys(api, space, isEmpty);
         }
         return 0;
     }
 
     /** A bucket's ordinary and strong keys are separate, and one export has only one kind. */
-    private void reportOtherKeys(ApiClient api, KeySpace exported, boolean isEmpty) {
-        boolean isStrong = exported == KeySpace.ORDINARY;
+    private void reportOtherKeys(ApiClient api, KeySpacePath exported, boolean isEmpty) {
+        boolean isStrong = exported == KeySpacePath.ORDINARY;
         String kind = isStrong ? "strong" : "ordinary";
         AtomicLong count = new AtomicLong();
         try {
@@ -83,7 +83,7 @@ final class ExportCommand implements Subcommand {
             if (!isStrong || api.document("/v1/node").at("/strong/inUse").asBoolean()) {
                 pages.forEach(
                         api,
-                        isStrong ? KeySpace.STRONG : KeySpace.ORDINARY,
+                        isStrong ? KeySpacePath.STRONG : KeySpacePath.ORDINARY,
                         timeout.headers(),
                         keys -> count.addAndGet(keys.size()));
             }
@@ -125,14 +125,14 @@ final class ExportCommand implements Subcommand {
 
     static void export(
             ApiClient api,
-            KeySpace space,
+            KeySpacePath space,
             KeyPages pages,
             @Nullable String r,
             Map<String, String> headers,
             Output out) {
         Map<String, String> lists = new LinkedHashMap<>(headers);
         Map<String, String> reads = new LinkedHashMap<>(headers);
-        if (space == KeySpace.ORDINARY) {
+        if (space == KeySpacePath.ORDINARY) {
             reads.put("Accept", ApiClient.OBJECT_DOCUMENT);
             ClientOptions.Consistency.put(reads, "Coterie-R", r);
             // Keys are listed as completely as values are read.
@@ -147,7 +147,7 @@ final class ExportCommand implements Subcommand {
 
     private record Export(
             ApiClient api,
-            KeySpace space,
+            KeySpacePath space,
             String bucket,
             Map<String, String> headers,
             ExecutorService readers,
@@ -155,14 +155,14 @@ final class ExportCommand implements Subcommand {
 
         /** Prints the keys' documents in their order. */
         void print(List<String> keys) {
-            Queue<Future<Supplier<ApiClient.Answer>>> begun = new ArrayDeque<>();
+            Queue<Future<Supplier<ApiClient.ApiResponse>>> begun = new ArrayDeque<>();
             int asked = 0;
             for (String key : keys) {
                 while (asked < keys.size() && begun.size() < CONCURRENT_READS) {
                     String next = keys.get(asked++);
                     begun.add(readers.submit(() -> begin(next)));
                 }
-                ApiClient.Answer answer = answer(key, begun.remove());
+                ApiClient.ApiResponse answer = answer(key, begun.remove());
                 if (answer.status() == ProblemCode.OVERLOADED.status()) {
                     // The values that wait at the node may be what fills its allowance.
                     for (; !begun.isEmpty(); asked--) {
@@ -175,14 +175,15 @@ final class ExportCommand implements Subcommand {
             out.paged().accept(keys);
         }
 
-        private Supplier<ApiClient.Answer> begin(String key) {
-            byte[] bytes = PercentText.decode(key);
+        private Supplier<ApiClient.ApiResponse> begin(String key) {
+            byte[] bytes = PercentEncoding.decode(key);
             api.requireIntactPath(bucket, bytes);
             return api.begin("GET", space.path(bucket, bytes), headers, null);
         }
 
-        private ApiClient.Answer answer(String key, Future<Supplier<ApiClient.Answer>> begun) {
-            Supplier<ApiClient.Answer> answer = result(begun);
+        private ApiClient.ApiResponse answer(
+                String key, Future<Supplier<ApiClient.ApiResponse>> begun) {
+            Supplier<ApiClient.ApiResponse> answer = result(begun);
             try {
                 return answer.get();
             } catch (UnreachableException e) {
@@ -192,20 +193,20 @@ final class ExportCommand implements Subcommand {
         }
 
         /** A key that has been deleted meanwhile has no line. */
-        private void print(String listed, ApiClient.Answer answer) {
-            Key key = Key.of(bucket, PercentText.decode(listed));
+        private void print(String listed, ApiClient.ApiResponse answer) {
+            Key key = Key.of(bucket, PercentEncoding.decode(listed));
             if (answer.isAbsenceOf(key)) {
                 out.deleted().accept(key);
                 return;
             }
             if (answer.successfulOrAbsent().status() == 404
-                    || (space == KeySpace.ORDINARY
+                    || (space == KeySpacePath.ORDINARY
                             && !ObjectLine.keyOf(answer.body()).equals(listed))) {
                 throw ApiClient.changedPath(key);
             }
             out.bytes()
                     .accept(
-                            space == KeySpace.STRONG
+                            space == KeySpacePath.STRONG
                                     ? StrongLine.of(bucket, key.bytes(), answer)
                                     : ObjectLine.of(answer.body()));
             out.bytes().accept(new byte[] {'\n'});

@@ -40,9 +40,9 @@ final class GetCommand implements Subcommand {
     @Override
     public Integer call() {
         Map<String, String> headers = consistency.headers(replies);
-        KeySpace space = strong.space();
+        KeySpacePath space = strong.space();
         fence.addTo(headers);
-        if (json && space == KeySpace.ORDINARY) {
+        if (json && space == KeySpacePath.ORDINARY) {
             headers.put("Accept", ApiClient.OBJECT_DOCUMENT);
         }
         String member = replica;
@@ -50,11 +50,11 @@ final class GetCommand implements Subcommand {
                 member == null
                         ? place.path(space)
                         : place.path(space) + "?replica=" + KeyParameters.encoded(member);
-        ApiClient.Answer answer =
+        ApiClient.ApiResponse answer =
                 client.client().request("GET", target, headers, null).successful();
-        try (Console console = new Console()) {
+        try (StandardOutput console = new StandardOutput()) {
             console.write(
-                    json && space == KeySpace.STRONG
+                    json && space == KeySpacePath.STRONG
                             ? StrongLine.of(place.bucket(), place.key(), answer)
                             : answer.body());
             if (json || answer.status() == 300) {

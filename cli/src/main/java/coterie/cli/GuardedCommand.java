@@ -68,13 +68,13 @@ final class GuardedCommand {
         long renewedNanos = ElapsedTime.nanos() - lock.ttlNanos();
         long pauseNanos = Math.min(lock.ttlNanos() / 50, LONGEST_PAUSE_NANOS);
         while (armWatchdog()) {
-            LockDuty duty = lock.duty();
-            if (duty == LockDuty.KILL) {
+            LockAction duty = lock.duty();
+            if (duty == LockAction.KILL) {
                 reportLoss();
                 processes.kill();
                 break;
             }
-            if (duty == LockDuty.TERMINATE && !isLost) {
+            if (duty == LockAction.TERMINATE && !isLost) {
                 reportLoss();
                 processes.terminate();
             } else if (isToEnd.getAndSet(false) && !isLost) {
@@ -82,7 +82,7 @@ final class GuardedCommand {
             }
             // A renewal that gets no answer does not keep the next from being tried.
             boolean isDue = ElapsedTime.nanos() - renewedNanos >= lock.ttlNanos() / 6;
-            if (duty != LockDuty.NOTHING && isDue) {
+            if (duty != LockAction.NOTHING && isDue) {
                 renewedNanos = ElapsedTime.nanos();
                 Thread.ofVirtual().start(this::renew);
             }
@@ -94,7 +94,7 @@ final class GuardedCommand {
         }
         watchdog.arm(List.of(), Duration.ZERO);
         int status = command.waitFor();
-        if (status == ENDED_BY_SIGKILL && lock.duty() == LockDuty.KILL) {
+        if (status == ENDED_BY_SIGKILL && lock.duty() == LockAction.KILL) {
             reportLoss(); // the watchdog has acted while this process was stopped
         }
         return status;
@@ -127,8 +127,8 @@ final class GuardedCommand {
     }
 
     private void release() {
-        LockDuty duty = lock.duty();
-        if (duty == LockDuty.TERMINATE || duty == LockDuty.KILL) {
+        LockAction duty = lock.duty();
+        if (duty == LockAction.TERMINATE || duty == LockAction.KILL) {
             return; // it is lost, or the node is silent and would keep this process waiting
         }
         try {

@@ -55,7 +55,7 @@ final class HeldLock {
             Duration left = Duration.ofNanos(Math.clamp(end - sent, 0, LONGEST_WAIT.toNanos()));
             try {
                 if (lock == null) {
-                    ApiClient.Answer answer =
+                    ApiClient.ApiResponse answer =
                             send(
                                     client.withTimeout(left.plus(REQUEST_TIMEOUT)),
                                     "POST",
@@ -73,7 +73,7 @@ final class HeldLock {
                     lock = new HeldLock(client, path, grant(answer.successful(), sent));
                 }
                 // A wait has used up some of the lock's time, or all of it.
-                if (lock.duty() == LockDuty.NOTHING || lock.renew()) {
+                if (lock.duty() == LockAction.NOTHING || lock.renew()) {
                     return lock;
                 }
                 lock = null;
@@ -91,7 +91,7 @@ final class HeldLock {
         }
     }
 
-    private static ApiClient.Answer send(
+    private static ApiClient.ApiResponse send(
             ApiClient client, String method, String path, Map<String, ?> document) {
         byte[] body =
                 JsonMapper.builder()
@@ -102,7 +102,7 @@ final class HeldLock {
         return client.request(method, path, Map.of("Content-Type", "application/json"), body);
     }
 
-    private static Grant grant(ApiClient.Answer answer, long sentNanos) {
+    private static Grant grant(ApiClient.ApiResponse answer, long sentNanos) {
         JsonNode document = KeyPages.parse(answer.body());
         if (!document.has("token") || !document.has("ttl")) {
             throw ProblemException.badResponse("the response has no fencing token", null);
@@ -126,9 +126,9 @@ final class HeldLock {
         return ElapsedTime.nanos() - last.sentNanos();
     }
 
-    LockDuty duty() {
+    LockAction duty() {
         Grant grant = last;
-        return LockDuty.of(ElapsedTime.nanos() - grant.sentNanos(), grant.ttlNanos(), isLost);
+        return LockAction.of(ElapsedTime.nanos() - grant.sentNanos(), grant.ttlNanos(), isLost);
     }
 
     /**
@@ -138,7 +138,7 @@ final class HeldLock {
      */
     boolean renew() {
         long sent = ElapsedTime.nanos();
-        ApiClient.Answer answer = send(client, "PUT", path, Map.of("token", token()));
+        ApiClient.ApiResponse answer = send(client, "PUT", path, Map.of("token", token()));
         if (answer.status() == CONFLICT) {
             isLost = true;
             return false;
@@ -155,7 +155,7 @@ final class HeldLock {
 
     /** Gives the lock back, unless it is lost. */
     void release() {
-        ApiClient.Answer answer =
+        ApiClient.ApiResponse answer =
                 client.request("DELETE", path + "?token=" + token(), Map.of(), null);
         if (answer.status() != CONFLICT) {
             answer.successful();

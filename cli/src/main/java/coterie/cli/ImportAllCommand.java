@@ -40,7 +40,7 @@ final class ImportAllCommand implements Subcommand {
     @Override
     public Integer call() throws IOException {
         StandardStream.requireDirectory(command.commandLine(), directory);
-        ClusterExport export = ClusterExport.in(directory);
+        ExportIndex export = ExportIndex.in(directory);
         if (export == null || !export.isFinished()) {
             throw new ProblemException(
                     "not-imported: "
@@ -60,7 +60,7 @@ final class ImportAllCommand implements Subcommand {
             if (Files.isWritable(directory)) {
                 progress.write(ByteBuffer.allocate(Integer.BYTES).putInt(done).array());
             }
-            ClusterExport.Part part = export.parts().get(done);
+            ExportIndex.Part part = export.parts().get(done);
             System.err.println(export.title(done));
             Path file = export.file(directory, done);
             if (Files.size(file) != export.lengths().get(done)) {

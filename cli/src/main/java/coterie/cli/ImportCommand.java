@@ -129,10 +129,10 @@ final class ImportCommand implements Subcommand {
             throws IOException, InterruptedException {
         long place = 0;
         try {
-            Records records = Records.of(new FileText(in), keyField);
+            RecordReader records = RecordReader.of(new LookaheadReader(in), keyField);
             while (failure.get() == null) {
                 place++;
-                Records.Found found = next(records, place);
+                RecordReader.Found found = next(records, place);
                 if (found == null) {
                     return;
                 }
@@ -148,7 +148,7 @@ final class ImportCommand implements Subcommand {
     }
 
     /** The next record that can be made out, or null behind the last one. */
-    private Records.@Nullable Found next(Records records, long place) throws IOException {
+    private RecordReader.@Nullable Found next(RecordReader records, long place) throws IOException {
         while (true) {
             try {
                 return records.next();
@@ -162,7 +162,7 @@ final class ImportCommand implements Subcommand {
     }
 
     private void store(
-            Records.Found found, long place, LineWriters writers, ImportedLine.Target target)
+            RecordReader.Found found, long place, LineWriters writers, ImportedLine.Target target)
             throws InterruptedException {
         try {
             ImportedLine line = ImportedLine.read(found.json(), found.line(), keyField);

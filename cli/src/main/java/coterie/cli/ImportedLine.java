@@ -1,6 +1,6 @@
 package coterie.cli;
 
-import coterie.http.edge.PercentText;
+import coterie.http.edge.PercentEncoding;
 import coterie.http.keys.EmbeddedValue;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
@@ -29,7 +29,7 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
      */
     record Target(
             ApiClient client,
-            KeySpace space,
+            KeySpacePath space,
             String bucket,
             Map<String, String> readHeaders,
             Map<String, String> writeHeaders) {
@@ -39,7 +39,7 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
          *
          * @param context that the answer must not fall short of, or null
          */
-        ApiClient.Answer read(String path, @Nullable String context) {
+        ApiClient.ApiResponse read(String path, @Nullable String context) {
             Map<String, String> headers = new LinkedHashMap<>(readHeaders);
             headers.put("Accept", ApiClient.OBJECT_DOCUMENT);
             ClientOptions.Consistency.put(headers, "Coterie-Context", context);
@@ -103,10 +103,10 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
     boolean store(Target target, Map<String, String> written) {
         String path = target.space().path(target.bucket(), key);
         target.client().requireIntactPath(target.bucket(), key);
-        if (target.space() == KeySpace.STRONG) {
+        if (target.space() == KeySpacePath.STRONG) {
             return storeStrong(target, path);
         }
-        ApiClient.Answer held = target.read(path, written.get(path));
+        ApiClient.ApiResponse held = target.read(path, written.get(path));
         List<ObjectLine.Restored> fitting = fittingFor(target);
         if (isIn(held, fitting)) {
             return false;
@@ -135,7 +135,7 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
                     "bad-line: there are " + wanted.size() + " values, but a strong key has one");
         }
         ObjectLine.Restored value = wanted.getFirst();
-        ApiClient.Answer held =
+        ApiClient.ApiResponse held =
                 target.client()
                         .request("GET", path, target.readHeaders(), null)
                         .successfulOrAbsent();
@@ -169,7 +169,7 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
         return List.of(last);
     }
 
-    private static boolean isIn(ApiClient.Answer held, List<ObjectLine.Restored> wanted) {
+    private static boolean isIn(ApiClient.ApiResponse held, List<ObjectLine.Restored> wanted) {
         if (held.status() == 404) {
             return wanted.stream().allMatch(value -> value.bytes() == null);
         }
@@ -242,7 +242,7 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
             }
             bytesOf(key);
             try {
-                return new ImportedLine(number, PercentText.decode(key), document.siblings());
+                return new ImportedLine(number, PercentEncoding.decode(key), document.siblings());
             } catch (IllegalArgumentException e) {
                 throw bad(String.valueOf(e.getMessage()), e);
             }

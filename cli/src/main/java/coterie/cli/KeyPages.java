@@ -47,7 +47,7 @@ final class KeyPages {
      */
     void forEach(
             ApiClient client,
-            KeySpace space,
+            KeySpacePath space,
             Map<String, String> headers,
             Consumer<List<String>> page) {
         forEach(client, space, headers, null, page);
@@ -56,7 +56,7 @@ final class KeyPages {
     /** The same behind a key, or from the first where that is null. */
     void forEach(
             ApiClient client,
-            KeySpace space,
+            KeySpacePath space,
             Map<String, String> headers,
             @Nullable String from,
             Consumer<List<String>> page) {

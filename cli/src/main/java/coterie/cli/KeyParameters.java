@@ -1,6 +1,6 @@
 package coterie.cli;
 
-import coterie.http.edge.PercentText;
+import coterie.http.edge.PercentEncoding;
 import java.nio.charset.StandardCharsets;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
@@ -29,14 +29,14 @@ final class KeyParameters {
     }
 
     /** The path of the value. */
-    String path(KeySpace space) {
+    String path(KeySpacePath space) {
         return space.path(bucket, key());
     }
 
     /** The key's bytes. */
     byte[] key() {
         try {
-            return PercentText.decode(key);
+            return PercentEncoding.decode(key);
         } catch (IllegalArgumentException e) {
             throw new ParameterException(command.commandLine(), String.valueOf(e.getMessage()), e);
         }
@@ -44,6 +44,6 @@ final class KeyParameters {
 
     /** A text for a query. */
     static String encoded(String text) {
-        return PercentText.encodeForTarget(text.getBytes(StandardCharsets.UTF_8));
+        return PercentEncoding.encodeForTarget(text.getBytes(StandardCharsets.UTF_8));
     }
 }

@@ -1,6 +1,6 @@
 package coterie.cli;
 
-import coterie.http.edge.PercentText;
+import coterie.http.edge.PercentEncoding;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
@@ -29,7 +29,7 @@ final class KeysCommand implements Subcommand {
 
     @Override
     public Integer call() {
-        try (Console console = new Console()) {
+        try (StandardOutput console = new StandardOutput()) {
             pages.forEach(
                     client.client(),
                     strong.space(),
@@ -43,6 +43,7 @@ final class KeysCommand implements Subcommand {
         return LINE_ENDS
                 .matcher(key)
                 .replaceAll(end ->
-                        PercentText.encodeForTarget(end.group().getBytes(StandardCharsets.UTF_8)));
+                        PercentEncoding.encodeForTarget(
+                                end.group().getBytes(StandardCharsets.UTF_8)));
     }
 }

@@ -27,7 +27,7 @@ final class LeaveCommand extends ChangeCommand {
     private boolean force;
 
     @Override
-    Wish wish() {
-        return Wish.post(String.join(",", ids), "leave", force);
+    ChangeCall changeCall() {
+        return ChangeCall.post(String.join(",", ids), "leave", force);
     }
 }

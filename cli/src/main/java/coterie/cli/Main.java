@@ -5,7 +5,7 @@ import coterie.config.InvalidSettingException;
 import coterie.config.SettingSources;
 import coterie.server.StartException;
 import coterie.telemetry.Logging;
-import coterie.text.Nearest;
+import coterie.text.NameSuggester;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
@@ -37,7 +37,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
         description = "Runs and uses Coterie, a leaderless key-value store.",
         footer = "coterie dev",
         mixinStandardHelpOptions = true,
-        versionProvider = Version.class,
+        versionProvider = BuildVersion.class,
         synopsisSubcommandLabel = "COMMAND")
 public final class Main implements Runnable {
 
@@ -191,9 +191,9 @@ public final class Main implements Runnable {
     private static CommandLine commandLine(Object command) {
         CommandLine line = new CommandLine(command);
         switch (command) {
-            case DevCommand _ -> NodeProcess.addSettings(line, false);
+            case DevCommand _ -> NodeRuntime.addSettings(line, false);
             case ServeCommand _, ConfigCommand.Check _, ConfigCommand.Print _ ->
-                    NodeProcess.addSettings(line, true);
+                    NodeRuntime.addSettings(line, true);
             case ConfigCommand _ ->
                     line.addSubcommand("check", commandLine(new ConfigCommand.Check()))
                             .addSubcommand("print", commandLine(new ConfigCommand.Print()));
@@ -205,7 +205,7 @@ public final class Main implements Runnable {
     /** Whether all that was printed has arrived, also where no command looked. */
     private static int printed(CommandLine commands) {
         try {
-            Console.check();
+            StandardOutput.check();
             return 0;
         } catch (ProblemException e) {
             commands.getErr().println(e.getMessage());
@@ -244,8 +244,8 @@ public final class Main implements Runnable {
     }
 
     private static String unknownCommand(CommandLine line, String name) {
-        String nearest = Nearest.to(name, List.copyOf(line.getSubcommands().keySet()));
-        boolean isTypo = Nearest.distance(name, nearest) <= MAX_TYPOS;
+        String nearest = NameSuggester.to(name, List.copyOf(line.getSubcommands().keySet()));
+        boolean isTypo = NameSuggester.distance(name, nearest) <= MAX_TYPOS;
         return "unknown command '"
                 + name
                 + "'"

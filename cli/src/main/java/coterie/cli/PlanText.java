@@ -40,7 +40,7 @@ final class PlanText {
                                     bytes == null ? "of unknown size" : "about " + bytes(bytes)));
         }
         if (whole && !plan.moves().isEmpty()) {
-            new Table<>(plan.moves())
+            new TextTable<>(plan.moves())
                     .column("PARTITION", PlanDocument.Move::partition)
                     .column("FROM", PlanDocument.Move::from)
                     .column("TO", PlanDocument.Move::to)

@@ -53,7 +53,7 @@ final class ProblemException extends RuntimeException {
         return problem;
     }
 
-    static ProblemException of(ApiClient.Answer answer) {
+    static ProblemException of(ApiClient.ApiResponse answer) {
         int status = answer.status();
         if (status > 300 && status < 400) {
             return new ProblemException(

@@ -71,7 +71,7 @@ final class PutCommand implements Subcommand {
                             : literal ? "text/plain; charset=utf-8" : "application/octet-stream";
         }
         headers.put("Content-Type", type);
-        KeySpace space = strong.space();
+        KeySpacePath space = strong.space();
         condition.addTo(headers, space);
         fence.addTo(headers);
         client.client().request("PUT", place.path(space), headers, bytes()).successful();

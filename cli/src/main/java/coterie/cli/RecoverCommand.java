@@ -1,6 +1,6 @@
 package coterie.cli;
 
-import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.ClusterMetadata;
 import coterie.ring.NodeId;
 import coterie.server.ClusterRecovery;
 import coterie.server.RecoveryPlan;
@@ -103,7 +103,7 @@ final class RecoverCommand implements Subcommand {
             throws StartException, IOException {
         try (ClusterRecovery recovery =
                         ClusterRecovery.open(directories, with, new SecureRandom());
-                Console console = new Console()) {
+                StandardOutput console = new StandardOutput()) {
             if (printed != null) {
                 recovery.export(printed);
                 console.write(Files.readAllBytes(printed));
@@ -144,7 +144,7 @@ final class RecoverCommand implements Subcommand {
     }
 
     private static List<String> survivors(List<Survivor> survivors) {
-        return new Table<>(survivors)
+        return new TextTable<>(survivors)
                 .column("NODE", survivor -> survivor.node().value())
                 .column("CLUSTER", survivor -> survivor.cluster().value())
                 .column("GENERATION", survivor -> survivor.knows().generation())
@@ -155,7 +155,7 @@ final class RecoverCommand implements Subcommand {
                 .lines();
     }
 
-    private static String epoch(@Nullable AgreedState state) {
+    private static String epoch(@Nullable ClusterMetadata state) {
         return state == null ? "-" : state.membership().epoch().toString();
     }
 

@@ -30,7 +30,7 @@ final class RemoveCommand extends ChangeCommand {
     private boolean force;
 
     @Override
-    Wish wish() {
-        return Wish.post(String.join(",", ids), "remove", force);
+    ChangeCall changeCall() {
+        return ChangeCall.post(String.join(",", ids), "remove", force);
     }
 }

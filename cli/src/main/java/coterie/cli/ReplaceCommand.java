@@ -33,7 +33,7 @@ final class ReplaceCommand extends ChangeCommand {
     private boolean force;
 
     @Override
-    Wish wish() {
-        return new Wish("POST", Wish.path(id) + "/replace", force, Map.of("by", by));
+    ChangeCall changeCall() {
+        return new ChangeCall("POST", ChangeCall.path(id) + "/replace", force, Map.of("by", by));
     }
 }

@@ -110,7 +110,7 @@ final class RestoreCommand implements Subcommand {
         }
         Map<String, BackupSource.Horizon> horizons = new TreeMap<>();
         for (Map.Entry<String, String> member : members.entrySet()) {
-            ApiClient.Answer horizon = any.at(member.getValue()).get("/v1/node/horizon");
+            ApiClient.ApiResponse horizon = any.at(member.getValue()).get("/v1/node/horizon");
             horizons.put(member.getKey(), horizon.as(BackupSource.Horizon.class));
         }
         for (ClusterDocument.Member member : any.status().members()) {

@@ -15,12 +15,12 @@ final class RingCommand extends DocumentCommand<RingDocument> {
     }
 
     @Override
-    void print(RingDocument ring, Console console) {
+    void print(RingDocument ring, StandardOutput console) {
         console.line("epoch " + ring.epoch() + ", n " + ring.n());
         if (ring.change() != null) {
             console.line("under way: " + ProgressText.of(ring.change()));
         }
-        new Table<>(ring.partitions())
+        new TextTable<>(ring.partitions())
                 .column("PARTITION", RingDocument.Partition::id)
                 .column("PREFERENCE LIST", one -> String.join(" ", one.preferenceList()))
                 .column("WRITES ALSO", one -> String.join(" ", one.writesAlso()))

@@ -2,8 +2,8 @@ package coterie.cli;
 
 import coterie.config.Configuration;
 import coterie.replication.vertx.NameLookup;
-import coterie.server.Farewell;
-import coterie.server.ProcessShare;
+import coterie.server.HostContext;
+import coterie.server.RemovalNotice;
 import coterie.server.Server;
 import coterie.server.StartException;
 import coterie.telemetry.Logging;
@@ -40,15 +40,15 @@ final class ServeCommand implements Subcommand {
         Configuration told = node.configuration();
         Logging.follow(told.settings().telemetry());
         AtomicReference<@Nullable Server> running = new AtomicReference<>();
-        NodeProcess.End end =
-                new NodeProcess.End(() -> {
+        NodeRuntime.ShutdownHook end =
+                new NodeRuntime.ShutdownHook(() -> {
                     Server server = running.get();
                     if (server != null) {
                         server.stop();
                     }
                 });
         try {
-            ProcessShare host = NodeProcess.host().with(farewell -> leave(farewell, end));
+            HostContext host = NodeRuntime.host().with(farewell -> leave(farewell, end));
             Server server = Server.start(told.identity(), told.settings(), host);
             running.set(server);
             if (server.awaitReady()) {
@@ -69,7 +69,7 @@ final class ServeCommand implements Subcommand {
     }
 
     /** Runs on an event loop, and must end the process even if nobody reads standard error. */
-    private void leave(Farewell farewell, NodeProcess.End end) {
+    private void leave(RemovalNotice farewell, NodeRuntime.ShutdownHook end) {
         end.status(
                 switch (farewell.kind()) {
                     case IN_ORDER -> ExitStatus.DONE;
@@ -83,10 +83,13 @@ final class ServeCommand implements Subcommand {
                         .whenComplete((_, _) -> end.ask());
     }
 
-    private void announce(Farewell farewell) {
+    private void announce(RemovalNotice farewell) {
         if (node.logsJson()) {
             LoggerFactory.getLogger(ServeCommand.class)
-                    .atLevel(farewell.kind() == Farewell.Kind.IN_ORDER ? Level.INFO : Level.ERROR)
+                    .atLevel(
+                            farewell.kind() == RemovalNotice.Kind.IN_ORDER
+                                    ? Level.INFO
+                                    : Level.ERROR)
                     .log(farewell.words());
         } else {
             Logging.flush();

@@ -43,7 +43,7 @@ final class SetCommand extends ChangeCommand {
     private @Nullable String zone;
 
     @Override
-    Wish wish() {
+    ChangeCall changeCall() {
         if (weight == null && zone == null) {
             throw new ParameterException(
                     command.commandLine(), "nothing to change: give --weight, --zone, or both");
@@ -55,6 +55,6 @@ final class SetCommand extends ChangeCommand {
         if (zone != null) {
             body.put("zone", zone);
         }
-        return new Wish("PATCH", Wish.path(String.join(",", ids)), false, body);
+        return new ChangeCall("PATCH", ChangeCall.path(String.join(",", ids)), false, body);
     }
 }

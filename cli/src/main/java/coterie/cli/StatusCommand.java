@@ -24,12 +24,12 @@ final class StatusCommand extends DocumentCommand<ClusterDocument> {
     }
 
     @Override
-    void print(ClusterDocument cluster, Console console) {
+    void print(ClusterDocument cluster, StandardOutput console) {
         health().forEach(console::line);
         console.line(
                 "cluster %s, epoch %s, %s partitions"
                         .formatted(cluster.cluster(), cluster.epoch(), cluster.partitions()));
-        new Table<>(cluster.members())
+        new TextTable<>(cluster.members())
                 .column("ID", Member::id)
                 .column("STATE", Member::state)
                 .column("REACHABLE", member -> member.reachable() ? "yes" : "no")
@@ -75,7 +75,7 @@ final class StatusCommand extends DocumentCommand<ClusterDocument> {
             lines.add("under way: " + ProgressText.of(cluster.change()));
         }
         if (!cluster.transfers().isEmpty()) {
-            new Table<>(cluster.transfers())
+            new TextTable<>(cluster.transfers())
                     .column("PARTITION", Transfer::partition)
                     .column("FROM", Transfer::from)
                     .column("TO", Transfer::to)
@@ -91,9 +91,9 @@ final class StatusCommand extends DocumentCommand<ClusterDocument> {
         return lines;
     }
 
-    private ReplicationDebt debt(ClusterDocument cluster) {
+    private ReplicationBacklog debt(ClusterDocument cluster) {
         ApiClient any = client();
-        ReplicationDebt debt = new ReplicationDebt();
+        ReplicationBacklog debt = new ReplicationBacklog();
         for (Member member : cluster.members()) {
             String id = member.id();
             String address = member.http();

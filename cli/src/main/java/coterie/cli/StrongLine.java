@@ -17,19 +17,19 @@ final class StrongLine {
      *
      * @param answer to its read, with its value
      */
-    static byte[] of(String bucket, byte[] key, ApiClient.Answer answer) {
+    static byte[] of(String bucket, byte[] key, ApiClient.ApiResponse answer) {
         String version = String.valueOf(answer.tag()).replaceAll("^W/|\"", "");
         Content content = new Content(type(answer), answer.body());
         return ObjectLine.of(ObjectDocument.toJson(Key.of(bucket, key), version, content));
     }
 
     /** What a read has found, without bytes where that is nothing. */
-    static ObjectLine.Restored value(ApiClient.Answer answer) {
+    static ObjectLine.Restored value(ApiClient.ApiResponse answer) {
         return new ObjectLine.Restored(
                 type(answer), answer.status() == 404 ? null : answer.body(), "");
     }
 
-    private static String type(ApiClient.Answer answer) {
+    private static String type(ApiClient.ApiResponse answer) {
         return String.valueOf(answer.contentType());
     }
 }

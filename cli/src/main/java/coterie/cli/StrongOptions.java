@@ -26,9 +26,9 @@ final class StrongOptions {
     private boolean strong;
 
     /** The key space that was chosen. */
-    KeySpace space() {
+    KeySpacePath space() {
         if (!strong) {
-            return KeySpace.ORDINARY;
+            return KeySpacePath.ORDINARY;
         }
         for (OptionSpec option : command.commandLine().getParseResult().matchedOptions()) {
             if (OF_ORDINARY_KEYS.contains(option.longestName())) {
@@ -37,7 +37,7 @@ final class StrongOptions {
                         option.longestName() + " cannot be combined with --strong");
             }
         }
-        return KeySpace.STRONG;
+        return KeySpacePath.STRONG;
     }
 
     /** The option for the fencing token of the lock that guards a strong key. */
@@ -71,8 +71,8 @@ final class StrongOptions {
         private boolean absent;
 
         /** Adds the condition to the headers of a write. */
-        void addTo(Map<String, String> headers, KeySpace space) {
-            if (space == KeySpace.ORDINARY && (version != null || absent)) {
+        void addTo(Map<String, String> headers, KeySpacePath space) {
+            if (space == KeySpacePath.ORDINARY && (version != null || absent)) {
                 throw wrong((absent ? "--if-absent" : "--if-version") + " needs --strong");
             }
             if (version != null && absent) {

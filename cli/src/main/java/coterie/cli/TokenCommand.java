@@ -93,8 +93,8 @@ final class TokenCommand {
         }
 
         @Override
-        void print(TokensDocument document, Console console) {
-            new Table<>(document.tokens())
+        void print(TokensDocument document, StandardOutput console) {
+            new TextTable<>(document.tokens())
                     .column("NAME", Holder::name)
                     .column(
                             "KIND",
@@ -128,10 +128,11 @@ final class TokenCommand {
         @Override
         public Integer call() {
             ApiClient api = client.client();
-            ApiClient.Answer rotated = api.request("POST", path(name) + "/rotate", Map.of(), null);
+            ApiClient.ApiResponse rotated =
+                    api.request("POST", path(name) + "/rotate", Map.of(), null);
             System.out.println(rotated.as(Holder.class).token());
             // If the new token could not be written, the previous one must stay.
-            Console.check();
+            StandardOutput.check();
             if (!keepsPrevious) {
                 revoke(api, path(name) + "/previous");
             }

@@ -33,7 +33,7 @@ final class TopCommand implements Subcommand {
     @Option(
             names = "--interval",
             paramLabel = "TIME",
-            converter = TimeOption.class,
+            converter = DurationConverter.class,
             description = "the time between updates (default: 2s)")
     private Duration interval = Duration.ofSeconds(2);
 
@@ -58,7 +58,7 @@ final class TopCommand implements Subcommand {
             System.out.print(
                     ChangeWatch.isTerminal() ? "\u001b[H\u001b[2J" : shown > 0 ? "\n" : "");
             lines(rows).forEach(System.out::println);
-            Console.check();
+            StandardOutput.check();
             before = now;
         }
         return 0;
@@ -86,7 +86,7 @@ final class TopCommand implements Subcommand {
     }
 
     static List<String> lines(List<Row> rows) {
-        return new Table<>(rows)
+        return new TextTable<>(rows)
                 .column("NODE", Row::id)
                 .column("STATE", Row::state)
                 .column("READS/S", row -> row.rate(OPERATIONS, "\"(strong-)?(get|list|snapshot)"))

@@ -74,7 +74,7 @@ final class TransactionCommand implements Subcommand {
         for (int sent = 0; sent < SENDINGS; sent++) {
             Thread.sleep(sent == 0 ? 0 : PAUSE_MILLIS);
             try {
-                ApiClient.Answer answer = api.request("PUT", target, headers, body);
+                ApiClient.ApiResponse answer = api.request("PUT", target, headers, body);
                 if (isFinal(answer.status())) {
                     System.out.println(
                             KeyPages.parse(answer.successful().body()).path("version").asText());
@@ -99,7 +99,9 @@ final class TransactionCommand implements Subcommand {
     private byte[] body() {
         try (InputStream in = file.equals("-") ? System.in : Files.newInputStream(Path.of(file))) {
             byte[] body =
-                    new FileText(in).ahead().readNBytes(TransactionRequest.MAX_DOCUMENT_BYTES + 1);
+                    new LookaheadReader(in)
+                            .ahead()
+                            .readNBytes(TransactionRequest.MAX_DOCUMENT_BYTES + 1);
             if (body.length > TransactionRequest.MAX_DOCUMENT_BYTES) {
                 throw new ProblemException(
                         "value-too-large: "

@@ -27,7 +27,7 @@ final class TrustCommand implements Subcommand {
 
     @Override
     public Integer call() {
-        String path = ChangeCommand.Wish.path(id) + "/trust";
+        String path = ChangeCommand.ChangeCall.path(id) + "/trust";
         JsonNode awaited =
                 KeyPages.parse(
                                 client.client()
@@ -35,7 +35,7 @@ final class TrustCommand implements Subcommand {
                                         .successful()
                                         .body())
                         .path("awaited");
-        try (Console console = new Console()) {
+        try (StandardOutput console = new StandardOutput()) {
             console.line(id + (awaited.isEmpty() ? " was not waiting" : " no longer waits"));
         }
         return 0;

@@ -2,7 +2,7 @@ package coterie.cli;
 
 import coterie.client.Coterie;
 import coterie.verify.Canary;
-import coterie.verify.Findings;
+import coterie.verify.VerificationResults;
 import java.time.Duration;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -33,14 +33,14 @@ final class VerifyCommand implements Subcommand {
     @Option(
             names = "--duration",
             paramLabel = "TIME",
-            converter = TimeOption.class,
+            converter = DurationConverter.class,
             description = "the duration of the load, up to 1h (default: 60s)")
     private Duration duration = Duration.ofSeconds(60);
 
     @Option(
             names = "--settle",
             paramLabel = "TIME",
-            converter = TimeOption.class,
+            converter = DurationConverter.class,
             description = "how long replicas may take to converge afterwards (default: 60s)")
     private Duration settle = Duration.ofSeconds(60);
 
@@ -88,7 +88,7 @@ final class VerifyCommand implements Subcommand {
                 new Canary(members.length == 0 ? given : given.at(members), bucket, !withoutStrong);
         long end = System.nanoTime() + duration.toNanos();
         canary.load(rate, () -> System.nanoTime() - end < 0);
-        Findings findings = canary.conclude(settle);
+        VerificationResults findings = canary.conclude(settle);
         findings.lines().forEach(System.out::println);
         return findings.areGood() ? 0 : 1;
     }

@@ -12,8 +12,8 @@ final class VersionCommand implements Subcommand {
 
     @Override
     public Integer call() throws IOException {
-        try (Console console = new Console()) {
-            console.line(new Version().getVersion()[0]);
+        try (StandardOutput console = new StandardOutput()) {
+            console.line(new BuildVersion().getVersion()[0]);
         }
         return 0;
     }

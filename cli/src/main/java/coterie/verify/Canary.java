@@ -10,7 +10,7 @@ import coterie.client.Request;
 import coterie.client.Response;
 import coterie.client.StrongBucket;
 import coterie.client.Versioned;
-import coterie.verify.Findings.Promise;
+import coterie.verify.VerificationResults.Guarantee;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.EnumSet;
@@ -57,13 +57,13 @@ public final class Canary {
     private final String bucket;
     private final String run = UUID.randomUUID().toString().substring(0, 8);
     private final Bucket<Set<Long>> sets;
-    private final Bucket<Chain.Link> strict;
-    private final StrongBucket<Chain.Link> strong;
-    private final List<Chain> strictKeys = chains("strict", WORKERS);
-    private final List<Chain> strongKeys;
+    private final Bucket<ChainChecker.Link> strict;
+    private final StrongBucket<ChainChecker.Link> strong;
+    private final List<ChainChecker> strictKeys = chains("strict", WORKERS);
+    private final List<ChainChecker> strongKeys;
     private final Map<String, Set<Long>> acknowledged = new ConcurrentSkipListMap<>();
     private final AtomicLong numbers = new AtomicLong();
-    private final Findings findings;
+    private final VerificationResults findings;
 
     /**
      * @param bucket one that keeps siblings
@@ -77,14 +77,17 @@ public final class Canary {
                 client.with("Coterie-Quorum", "strict")
                         .with("Coterie-R", "quorum")
                         .with("Coterie-W", "quorum")
-                        .bucket(bucket, Codec.json(Chain.Link.class), Chain.Link::later);
-        this.strong = client.strongBucket(bucket, Codec.json(Chain.Link.class));
+                        .bucket(
+                                bucket,
+                                Codec.json(ChainChecker.Link.class),
+                                ChainChecker.Link::later);
+        this.strong = client.strongBucket(bucket, Codec.json(ChainChecker.Link.class));
         this.strongKeys = chains("strong", withStrong ? STRONG_KEYS : 0);
         this.findings =
-                new Findings(
+                new VerificationResults(
                         withStrong
-                                ? EnumSet.allOf(Promise.class)
-                                : EnumSet.complementOf(EnumSet.of(Promise.LINEARIZABLE)));
+                                ? EnumSet.allOf(Guarantee.class)
+                                : EnumSet.complementOf(EnumSet.of(Guarantee.LINEARIZABLE)));
     }
 
     private Bucket<Set<Long>> sets(Coterie by) {
@@ -97,14 +100,14 @@ public final class Canary {
         return both;
     }
 
-    private List<Chain> chains(String kind, int count) {
+    private List<ChainChecker> chains(String kind, int count) {
         return IntStream.range(0, count)
-                .mapToObj(i -> new Chain(run + "-" + kind + "-" + i))
+                .mapToObj(i -> new ChainChecker(run + "-" + kind + "-" + i))
                 .toList();
     }
 
     /** What is found so far. */
-    public Findings findings() {
+    public VerificationResults findings() {
         return findings;
     }
 
@@ -125,7 +128,7 @@ public final class Canary {
                 });
     }
 
-    private void step(Chain own) {
+    private void step(ChainChecker own) {
         RandomGenerator random = ThreadLocalRandom.current();
         switch (random.nextInt(strongKeys.isEmpty() ? 3 : 5)) {
             case 0 -> addNumber();
@@ -144,42 +147,43 @@ public final class Canary {
         sure.add(number);
     }
 
-    private Versioned<Chain.Link> readStrict(Chain chain) {
-        return read(Promise.FRESH, chain, strict::get);
+    private Versioned<ChainChecker.Link> readStrict(ChainChecker chain) {
+        return read(Guarantee.FRESH, chain, strict::get);
     }
 
-    private Versioned<Chain.Link> readStrong(Chain chain) {
-        return read(Promise.LINEARIZABLE, chain, strong::get);
+    private Versioned<ChainChecker.Link> readStrong(ChainChecker chain) {
+        return read(Guarantee.LINEARIZABLE, chain, strong::get);
     }
 
-    private Versioned<Chain.Link> read(
-            Promise promise,
-            Chain chain,
-            Function<String, CompletableFuture<Versioned<Chain.Link>>> get) {
+    private Versioned<ChainChecker.Link> read(
+            Guarantee promise,
+            ChainChecker chain,
+            Function<String, CompletableFuture<Versioned<ChainChecker.Link>>> get) {
         long known = chain.known();
-        Versioned<Chain.Link> read = get.apply(chain.key()).join();
-        findings.checked(promise, chain.read(known, read.value().orElse(Chain.Link.NONE)));
+        Versioned<ChainChecker.Link> read = get.apply(chain.key()).join();
+        findings.checked(promise, chain.read(known, read.value().orElse(ChainChecker.Link.NONE)));
         return read;
     }
 
-    private void writeStrict(Chain chain) {
-        Versioned<Chain.Link> read = readStrict(chain);
+    private void writeStrict(ChainChecker chain) {
+        Versioned<ChainChecker.Link> read = readStrict(chain);
         long known = chain.known();
-        Chain.Link link = chain.beginNext();
+        ChainChecker.Link link = chain.beginNext();
         strict.put(read, link).join();
-        findings.checked(Promise.FRESH, chain.written(known, link));
+        findings.checked(Guarantee.FRESH, chain.written(known, link));
     }
 
-    private void compareAndSet(Chain chain) {
-        Versioned<Chain.Link> read = readStrong(chain);
+    private void compareAndSet(ChainChecker chain) {
+        Versioned<ChainChecker.Link> read = readStrong(chain);
         long known = chain.known();
-        Chain.Link link = chain.begin(read.value().orElse(Chain.Link.NONE).place() + 1);
+        ChainChecker.Link link =
+                chain.begin(read.value().orElse(ChainChecker.Link.NONE).place() + 1);
         CoterieException failure = failureOf(() -> strong.put(read, link).join());
         if (failure == null) {
-            findings.checked(Promise.LINEARIZABLE, chain.written(known, link));
+            findings.checked(Guarantee.LINEARIZABLE, chain.written(known, link));
         } else if (!failure.mayHaveApplied()) {
             findings.checked(
-                    Promise.LINEARIZABLE,
+                    Guarantee.LINEARIZABLE,
                     failure.status() == 412 ? chain.lost(link) : chain.rejected(link));
         }
     }
@@ -188,19 +192,21 @@ public final class Canary {
      * Reads every key once more, waiting so long for hints and absent replicas. The keys are
      * deleted if all is well.
      */
-    public Findings conclude(Duration timeout) {
+    public VerificationResults conclude(Duration timeout) {
         long deadline = System.nanoTime() + timeout.toNanos();
         Coterie ofAll = client.with("Coterie-Quorum", "strict").with("Coterie-R", "all");
         List<String> keys =
-                Stream.concat(acknowledged.keySet().stream(), strictKeys.stream().map(Chain::key))
+                Stream.concat(
+                                acknowledged.keySet().stream(),
+                                strictKeys.stream().map(ChainChecker::key))
                         .toList();
         // Before any read, which would repair what the cluster has not.
-        inParallel(keys, key -> eventually(Promise.CONVERGENT, deadline, () -> difference(key)));
+        inParallel(keys, key -> eventually(Guarantee.CONVERGENT, deadline, () -> difference(key)));
         inParallel(
                 acknowledged.entrySet(),
                 set ->
                         eventually(
-                                Promise.DURABLE,
+                                Guarantee.DURABLE,
                                 deadline,
                                 () -> {
                                     Set<Long> lost = new TreeSet<>(set.getValue());
@@ -216,7 +222,7 @@ public final class Canary {
                 strictKeys,
                 chain ->
                         eventually(
-                                Promise.FRESH,
+                                Guarantee.FRESH,
                                 deadline,
                                 () -> {
                                     readStrict(chain);
@@ -226,17 +232,17 @@ public final class Canary {
                 strongKeys,
                 chain ->
                         eventually(
-                                Promise.LINEARIZABLE,
+                                Guarantee.LINEARIZABLE,
                                 deadline,
                                 () -> {
                                     readStrong(chain);
                                     return null;
                                 }));
         if (acknowledged.values().stream().allMatch(Set::isEmpty)) {
-            findings.unchecked(Promise.DURABLE, NO_WRITE);
+            findings.unchecked(Guarantee.DURABLE, NO_WRITE);
         }
-        requireWrites(Promise.FRESH, strictKeys);
-        requireWrites(Promise.LINEARIZABLE, strongKeys);
+        requireWrites(Guarantee.FRESH, strictKeys);
+        requireWrites(Guarantee.LINEARIZABLE, strongKeys);
         if (findings.areGood()) {
             inParallel(
                     keys,
@@ -250,7 +256,7 @@ public final class Canary {
         return findings;
     }
 
-    private void requireWrites(Promise promise, List<Chain> chains) {
+    private void requireWrites(Guarantee promise, List<ChainChecker> chains) {
         if (!chains.isEmpty() && chains.stream().allMatch(chain -> chain.known() == 0)) {
             findings.unchecked(promise, NO_WRITE);
         }
@@ -292,7 +298,7 @@ public final class Canary {
     }
 
     /** Checks until there is no breach or the time is up, and once in any case. */
-    private void eventually(Promise promise, long deadline, Supplier<@Nullable String> check) {
+    private void eventually(Guarantee promise, long deadline, Supplier<@Nullable String> check) {
         while (true) {
             boolean isLast = System.nanoTime() - deadline >= 0;
             AtomicReference<@Nullable String> breach = new AtomicReference<>();

@@ -3,11 +3,11 @@ package coterie.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import coterie.config.Identity;
+import coterie.config.NodeIdentity;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
-import coterie.server.ProcessShare;
+import coterie.server.HostContext;
 import coterie.server.Server;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -40,14 +40,14 @@ class AddressesTest {
                         .flag(Setting.DATA, directory.toString())
                         .flag(Setting.HTTP, "[::]:" + http)
                         .flag(Setting.CLUSTER, "n1=" + peer);
-        ProcessShare host =
-                new ProcessShare(
+        HostContext host =
+                new HostContext(
                         1,
                         "test",
                         broken -> {
                             throw new IllegalStateException(broken);
                         });
-        Server server = Server.start(Identity.from(sources), Settings.from(sources), host);
+        Server server = Server.start(NodeIdentity.from(sources), Settings.from(sources), host);
         try {
             assertThat(server.awaitReady()).isTrue();
             for (String address :

@@ -1,6 +1,6 @@
 package coterie.cli;
 
-import static coterie.cli.ProcessCluster.await;
+import static coterie.cli.PartitionableCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -21,13 +21,14 @@ class AgreementProcessesTest {
 
     @TempDir private Path directory;
 
-    private static ApiClient.Answer set(ProcessCluster cluster, int node, int n, int millis) {
+    private static ApiClient.ApiResponse set(
+            PartitionableCluster cluster, int node, int n, int millis) {
         byte[] body = ("{\"n\":" + n + ",\"w\":1}").getBytes(StandardCharsets.UTF_8);
         Map<String, String> headers = Map.of("Coterie-Timeout-Ms", Integer.toString(millis));
         return cluster.client(node).request("PUT", PATH, headers, body);
     }
 
-    private static void awaitN(ProcessCluster cluster, int node, int n) {
+    private static void awaitN(PartitionableCluster cluster, int node, int n) {
         await(
                 "node " + node + " knows of n=" + n,
                 () -> cluster.document(node, PATH).path("n").asInt() == n);
@@ -35,7 +36,7 @@ class AgreementProcessesTest {
 
     @Test
     void aBucketsPropertiesHoldAtAllNodesAndOutliveTheirDeathAndWaitForAMajority() {
-        try (ProcessCluster cluster = new ProcessCluster(directory, 3).startAll()) {
+        try (PartitionableCluster cluster = new PartitionableCluster(directory, 3).startAll()) {
             assertThat(set(cluster, 0, 2, 60_000).status()).isEqualTo(200);
             awaitN(cluster, 2, 2);
             await("its own address for clients is agreed on", () -> saysWhoAgrees(cluster));
@@ -50,7 +51,7 @@ class AgreementProcessesTest {
             awaitN(cluster, 0, 3);
             cluster.kill(1);
             cluster.kill(2);
-            ApiClient.Answer rejected = set(cluster, 0, 1, 1_000);
+            ApiClient.ApiResponse rejected = set(cluster, 0, 1, 1_000);
             assertThat(rejected.status()).isEqualTo(503);
             assertThat(new String(rejected.body(), StandardCharsets.UTF_8))
                     .contains("quorum-not-met", "outcome");
@@ -60,7 +61,7 @@ class AgreementProcessesTest {
         }
     }
 
-    private static boolean saysWhoAgrees(ProcessCluster cluster) {
+    private static boolean saysWhoAgrees(PartitionableCluster cluster) {
         JsonNode document = cluster.document(2, "/v1/cluster");
         boolean all = document.path("leader").isTextual();
         for (JsonNode member : document.path("members")) {

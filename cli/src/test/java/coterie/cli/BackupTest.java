@@ -1,6 +1,6 @@
 package coterie.cli;
 
-import static coterie.cli.ProcessCluster.await;
+import static coterie.cli.PartitionableCluster.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,7 +12,7 @@ import coterie.client.Request;
 import coterie.client.Versioned;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
-import coterie.storage.lmdb.ClaimedFolder;
+import coterie.storage.lmdb.LockedDirectory;
 import coterie.verify.Canary;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -188,8 +188,8 @@ class BackupTest {
             Collections.rotate(files, 1);
             restoreWhole(node, files).printed();
         }
-        try (ClaimedFolder old = ClaimedFolder.claim(directory.resolve("n1"));
-                ClaimedFolder fromScratch = ClaimedFolder.claim(directory.resolve("anew/n1"))) {
+        try (LockedDirectory old = LockedDirectory.claim(directory.resolve("n1"));
+                LockedDirectory fromScratch = LockedDirectory.claim(directory.resolve("anew/n1"))) {
             assertThat(fromScratch.cluster())
                     .as("by which no founder of the old list is let in")
                     .isNotEqualTo(old.cluster());
@@ -242,7 +242,7 @@ class BackupTest {
                         new ClusterHere(directory.resolve("other"), 1, quick()).withOwnId()) {
             fill(from.client());
             assertThat(from.run(0, "export-all", dump).err()).contains("[2/2] strong b");
-            ClusterExport export = Objects.requireNonNull(ClusterExport.in(dump));
+            ExportIndex export = Objects.requireNonNull(ExportIndex.in(dump));
             String whole = Files.readString(export.file(dump, 0));
             int firstLine = whole.indexOf('\n') + 1;
             export.save(dump, 0, "k0", firstLine);
@@ -273,7 +273,7 @@ class BackupTest {
 
             cluster.run(0, "export-all", dump).printed();
 
-            ClusterExport export = Objects.requireNonNull(ClusterExport.in(dump));
+            ExportIndex export = Objects.requireNonNull(ExportIndex.in(dump));
             assertThat(Files.readAllLines(export.file(dump, 0))).hasSize(KEYS);
             Files.writeString(dump.resolve("export.json"), "{}");
             assertThat(cluster.run(0, "import-all", dump).err())

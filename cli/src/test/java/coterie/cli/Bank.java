@@ -83,11 +83,11 @@ final class Bank implements AutoCloseable {
     }
 
     /** Sends the same to one node after another until one has an outcome. */
-    private ApiClient.Answer insist(
+    private ApiClient.ApiResponse insist(
             SplittableRandom random, String method, String target, String entries) {
         byte[] body = ("{'keys':[" + entries + "]}").replace('\'', '"').getBytes(UTF_8);
-        List<ApiClient.Answer> answers = new ArrayList<>();
-        ProcessCluster.await(
+        List<ApiClient.ApiResponse> answers = new ArrayList<>();
+        PartitionableCluster.await(
                 target + " has an outcome",
                 () -> {
                     try {
@@ -112,7 +112,7 @@ final class Bank implements AutoCloseable {
     /** Waits for so many more transfers, or until a clerk has found something wrong. */
     void awaitTransfers(int more) {
         int until = transfers.get() + more;
-        ProcessCluster.await(
+        PartitionableCluster.await(
                 "the bank goes on",
                 () -> transfers.get() >= until || clerks.stream().anyMatch(Future::isDone));
     }

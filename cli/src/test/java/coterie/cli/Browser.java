@@ -198,7 +198,7 @@ final class Browser implements AutoCloseable {
 
     private void await(String what, BooleanSupplier isSo) {
         try {
-            ProcessCluster.await(
+            PartitionableCluster.await(
                     what,
                     () -> {
                         try {

@@ -1,13 +1,13 @@
 package coterie.cli;
 
-import static coterie.cli.ProcessCluster.await;
+import static coterie.cli.PartitionableCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.config.Settings;
 import coterie.ring.NodeId;
+import coterie.server.HostContext;
 import coterie.server.LocalCluster;
-import coterie.server.ProcessShare;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Map;
@@ -28,14 +28,14 @@ class ChangesEndToEndTest {
     private static void readAll(ApiClient client) {
         Map<String, String> strict = Map.of("Coterie-R", "2", "Coterie-Quorum", "strict");
         for (int i = 0; i < KEYS; i++) {
-            ApiClient.Answer answer = client.request("GET", "/v1/kv/b/k" + i, strict, null);
+            ApiClient.ApiResponse answer = client.request("GET", "/v1/kv/b/k" + i, strict, null);
             assertThat(answer.status()).as("k" + i).isEqualTo(200);
         }
     }
 
     @Test
     void membersAreWeighedLeaveAndAreRemovedWhileEveryValueStays() throws Exception {
-        ProcessShare host = new ProcessShare(1, "test", Throwable::printStackTrace);
+        HostContext host = new HostContext(1, "test", Throwable::printStackTrace);
         int port = NodeUnderTest.freePorts(5).getFirst();
         LocalCluster cluster = new LocalCluster(5, port, directory, Settings.defaults(), host);
         cluster.start();

@@ -7,8 +7,8 @@ import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
 import coterie.ring.ClusterId;
+import coterie.server.HostContext;
 import coterie.server.LocalCluster;
-import coterie.server.ProcessShare;
 import coterie.server.StartException;
 import java.nio.file.Path;
 import java.util.Queue;
@@ -16,7 +16,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Stream;
 
 /**
- * Nodes in the tests' own process, which start much sooner than those of a {@link ProcessCluster}.
+ * Nodes in the tests' own process, which start much sooner than those of a {@link
+ * PartitionableCluster}.
  */
 final class ClusterHere implements AutoCloseable {
 
@@ -34,7 +35,7 @@ final class ClusterHere implements AutoCloseable {
                         NodeUnderTest.freePorts(nodes).getFirst(),
                         directory,
                         Settings.from(sources.flag(Setting.STORAGE_SHARDS, "2")),
-                        new ProcessShare(1, "test", broken::add));
+                        new HostContext(1, "test", broken::add));
         cluster.start();
     }
 
@@ -43,7 +44,7 @@ final class ClusterHere implements AutoCloseable {
         int partitions = api(0).document("/v1/cluster").path("partitions").intValue();
         String initial = ClusterId.of(cluster.nodes(), partitions).value();
         for (String url : cluster.urls()) {
-            ProcessCluster.await(
+            PartitionableCluster.await(
                     url + " knows the cluster's own id",
                     () -> !new ApiClient(url).cluster().equals(initial));
         }

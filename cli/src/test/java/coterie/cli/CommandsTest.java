@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.config.Settings;
 import coterie.ring.NodeId;
+import coterie.server.HostContext;
 import coterie.server.LocalCluster;
-import coterie.server.ProcessShare;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -29,8 +29,8 @@ class CommandsTest {
 
     @BeforeAll
     static void startCluster() throws Exception {
-        ProcessShare host =
-                new ProcessShare(
+        HostContext host =
+                new HostContext(
                         1,
                         "test",
                         broken -> {
@@ -73,7 +73,7 @@ class CommandsTest {
     void bucketsAreListedWithTheirProperties() {
         run("put", "listed", "k", "v").printed();
 
-        ProcessCluster.await(
+        PartitionableCluster.await(
                 "the bucket is listed", () -> run("buckets").printed().contains("listed"));
         assertThat(run("buckets").printed())
                 .startsWith("BUCKET")
@@ -323,7 +323,7 @@ class CommandsTest {
                                         .body())
                         .get("round")
                         .asInt();
-        ProcessCluster.await(
+        PartitionableCluster.await(
                 "the round is over",
                 () -> {
                     JsonNode now = KeyPages.parse(client.get("/v1/anti-entropy").body());

@@ -1,6 +1,6 @@
 package coterie.cli;
 
-import static coterie.cli.ProcessCluster.await;
+import static coterie.cli.PartitionableCluster.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -75,7 +75,7 @@ class CompleteExportTest {
                                 headers, name, exchange.getRequestHeaders().getFirst(name));
                     }
                     String target = targets.apply(exchange.getRequestURI().toString());
-                    ApiClient.Answer answer = node.request("GET", target, headers, null);
+                    ApiClient.ApiResponse answer = node.request("GET", target, headers, null);
                     exchange.sendResponseHeaders(answer.status(), 0);
                     exchange.getResponseBody()
                             .write(bodies.apply(new String(answer.body(), UTF_8)).getBytes(UTF_8));
@@ -87,9 +87,9 @@ class CompleteExportTest {
     }
 
     private static List<String> lines(Path dump, String bucket, boolean strong) throws IOException {
-        ClusterExport export = Objects.requireNonNull(ClusterExport.in(dump));
+        ExportIndex export = Objects.requireNonNull(ExportIndex.in(dump));
         return Files.readAllLines(
-                export.file(dump, export.parts().indexOf(new ClusterExport.Part(bucket, strong))));
+                export.file(dump, export.parts().indexOf(new ExportIndex.Part(bucket, strong))));
     }
 
     private static void setProperties(ClusterHere cluster, String bucket, String json) {
@@ -164,7 +164,7 @@ class CompleteExportTest {
                                             .replace("[\"k\"]", "[\"gone\",\"k\"]"));
             assertThat(run("export-all", dump, "--url", url).err())
                     .contains("[1/2] a", "not-found");
-            assertThat(Objects.requireNonNull(ClusterExport.in(dump)).properties())
+            assertThat(Objects.requireNonNull(ExportIndex.in(dump)).properties())
                     .containsOnlyKeys("a");
             Files.delete(dump.resolve("1-a.jsonl"));
             cluster.run(0, "put", "0", "k", "v").printed();

@@ -7,7 +7,7 @@ import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
 import coterie.security.Secrets;
 import coterie.storage.core.StorageSettings;
-import coterie.storage.lmdb.DataFolder;
+import coterie.storage.lmdb.DataDirectory;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -103,7 +103,8 @@ class ConfigCommandTest {
                 .contains("24 or more")
                 .doesNotContain("short");
         ClusterId cluster = new ClusterId("00000000000000aa");
-        DataFolder.open(directory, cluster, new NodeId("n1"), StorageSettings.defaults(1)).close();
+        DataDirectory.open(directory, cluster, new NodeId("n1"), StorageSettings.defaults(1))
+                .close();
         assertThat(run("check", node).status()).isEqualTo(2);
 
         String label =
@@ -115,8 +116,8 @@ class ConfigCommandTest {
         Files.writeString(
                 directory.resolve("coterie.folder"),
                 label + "checksum " + HexFormat.of().toHexDigits((int) checksum.getValue()) + "\n");
-        try (DataFolder upgraded =
-                DataFolder.open(
+        try (DataDirectory upgraded =
+                DataDirectory.open(
                         directory, cluster, new NodeId("n1"), StorageSettings.defaults(1))) {
             upgraded.finishUpgrade();
         }

@@ -29,14 +29,14 @@ class ConsoleCostTest {
     private static final int SPAN_SECONDS = 30;
 
     /** The median of three spans, in percent of a core, since a young node still compiles. */
-    private static double share(ProcessCluster cluster) {
+    private static double share(PartitionableCluster cluster) {
         ProcessHandle node =
                 ProcessHandle.of(cluster.document(0, "/v1/node").get("pid").asLong()).orElseThrow();
         return DoubleStream.generate(
                         () -> {
                             Duration before = node.info().totalCpuDuration().orElseThrow();
                             long begun = System.nanoTime();
-                            ProcessCluster.await(
+                            PartitionableCluster.await(
                                     "the span is over",
                                     () ->
                                             System.nanoTime() - begun
@@ -56,8 +56,8 @@ class ConsoleCostTest {
 
     @Test
     void reportsTheTimeToTheFirstPictureAndANodesCpuTime(@TempDir Path directory) {
-        try (ProcessCluster cluster =
-                new ProcessCluster(directory, 3, "--partitions", "64").startAll()) {
+        try (PartitionableCluster cluster =
+                new PartitionableCluster(directory, 3, "--partitions", "64").startAll()) {
             double alone = share(cluster);
             try (Browser browser = new Browser()) {
                 browser.open(cluster.url(0));
@@ -83,7 +83,7 @@ class ConsoleCostTest {
     void clientsReadNoStalerThanIsAdvisedAndTheSamplesAgreeWithTheModel(@TempDir Path directory) {
         int pairs = 3_000;
         SplittableRandom random = new SplittableRandom(1);
-        try (ProcessCluster cluster = new ProcessCluster(directory, 3).startAll()) {
+        try (PartitionableCluster cluster = new PartitionableCluster(directory, 3).startAll()) {
             List<ApiClient> nodes = IntStream.range(0, 3).mapToObj(cluster::client).toList();
             int stale = 0;
             for (int pair = 0; pair < pairs; pair++) {

@@ -51,7 +51,7 @@ abstract class ConsoleFixture {
     }
 
     String get(String path) {
-        ApiClient.Answer answer = cluster.api(1).get("/v1/" + path);
+        ApiClient.ApiResponse answer = cluster.api(1).get("/v1/" + path);
         return answer.status() + " " + new String(answer.body(), UTF_8);
     }
 

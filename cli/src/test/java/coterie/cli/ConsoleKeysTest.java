@@ -91,7 +91,7 @@ class ConsoleKeysTest extends ConsoleFixture {
         assertThat(browser.run("return getComputedStyle(document.querySelector('pre')).direction"))
                 .isEqualTo("rtl");
         browser.type("Key prefix", "<b>a/../b+");
-        ProcessCluster.await("the other key is gone", () -> !browser.offers(HEBREW));
+        PartitionableCluster.await("the other key is gone", () -> !browser.offers(HEBREW));
         browser.control("<b>a/../b+100%25%FF");
     }
 

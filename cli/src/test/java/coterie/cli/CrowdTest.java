@@ -63,7 +63,7 @@ class CrowdTest {
                     socket.shutdownOutput();
                 });
         kinds.put("far ahead", sends("GET /v1/kv/b/k HTTP/1.1\r\nHost: x\r\n\r\n".repeat(40)));
-        try (ProcessCluster cluster = new ProcessCluster(directory, 1).startAll()) {
+        try (PartitionableCluster cluster = new PartitionableCluster(directory, 1).startAll()) {
             bears(kinds, cluster, cluster.client(0), 160);
         }
     }
@@ -84,8 +84,8 @@ class CrowdTest {
         kinds.put("hellos alone", sends(Crowd.hello(tls)));
         kinds.put("idle", secured(tls, "http/1.1", LIVE.getBytes(UTF_8)));
         kinds.put("slow heads of HTTP/2", secured(tls, "h2", Crowd.unfinishedHead()));
-        try (ProcessCluster cluster =
-                new ProcessCluster(
+        try (PartitionableCluster cluster =
+                new PartitionableCluster(
                                 directory,
                                 1,
                                 "--connections.idle-timeout=1h",
@@ -99,7 +99,10 @@ class CrowdTest {
     }
 
     private static void bears(
-            Map<String, Kind> kinds, ProcessCluster cluster, ApiClient client, long maxHeapMiB)
+            Map<String, Kind> kinds,
+            PartitionableCluster cluster,
+            ApiClient client,
+            long maxHeapMiB)
             throws IOException {
         NodeUnderTest node = Objects.requireNonNull(cluster.process(0));
         client.request("PUT", "/v1/kv/b/k", Map.of(), new byte[100]).successful();
@@ -126,7 +129,7 @@ class CrowdTest {
                     one.close();
                 }
             }
-            ProcessCluster.await("they are gone", () -> inUse(client) < 5);
+            PartitionableCluster.await("they are gone", () -> inUse(client) < 5);
         }
         NodeUnderTest.Footprint after = node.footprint();
         System.out.println("afterwards: " + after);

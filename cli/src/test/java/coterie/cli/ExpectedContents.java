@@ -81,7 +81,7 @@ final class ExpectedContents {
 
         Map<String, String> stale = Map.of("Coterie-Fence", "audit=1");
         assertThat(send("PUT", "/v1/strong/bank/guarded", stale, "0").status()).isEqualTo(412);
-        ApiClient.Answer lock =
+        ApiClient.ApiResponse lock =
                 send("POST", "/v1/locks/audit", Map.of(), "{\"owner\":\"c\",\"wait\":\"5s\"}");
         assertThat(KeyPages.parse(lock.successful().body()).path("token").asLong())
                 .isGreaterThan(2);
@@ -95,7 +95,7 @@ final class ExpectedContents {
     /** The digests of a key's live values. */
     private List<String> digests(String path) throws IOException, NoSuchAlgorithmException {
         boolean isStrong = path.startsWith("/v1/strong/");
-        ApiClient.Answer response =
+        ApiClient.ApiResponse response =
                 send("GET", path, isStrong ? Map.of() : ALL_SIBLINGS, null).successfulOrAbsent();
         if (response.status() == 404) {
             return List.of();
@@ -117,12 +117,12 @@ final class ExpectedContents {
     }
 
     /** Sends to the nodes in rotation, and retries while the cluster is still starting. */
-    private ApiClient.Answer send(
+    private ApiClient.ApiResponse send(
             String method, String path, Map<String, String> headers, @Nullable String body) {
         ApiClient node = nodes.get(requests++ % nodes.size());
         byte[] bytes = body == null ? null : body.getBytes(UTF_8);
-        List<ApiClient.Answer> responses = new ArrayList<>();
-        ProcessCluster.await(
+        List<ApiClient.ApiResponse> responses = new ArrayList<>();
+        PartitionableCluster.await(
                 method + " " + path + " is served",
                 () -> {
                     responses.add(node.request(method, path, headers, bytes));

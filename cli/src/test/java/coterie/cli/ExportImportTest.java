@@ -7,8 +7,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.config.Settings;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
+import coterie.server.HostContext;
 import coterie.server.LocalCluster;
-import coterie.server.ProcessShare;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -56,8 +56,8 @@ class ExportImportTest {
 
     @BeforeAll
     static void startCluster() throws Exception {
-        ProcessShare host =
-                new ProcessShare(
+        HostContext host =
+                new HostContext(
                         1,
                         "test",
                         broken -> {
@@ -129,7 +129,7 @@ class ExportImportTest {
         }
 
         void write(String bucket) {
-            String path = KeySpace.ORDINARY.path(bucket, key);
+            String path = KeySpacePath.ORDINARY.path(bucket, key);
             Map<String, String> text = Map.of("Content-Type", "text/plain");
             String before = client.request("PUT", path, text, new byte[0]).successful().context();
             for (Written value : values) {
@@ -157,7 +157,11 @@ class ExportImportTest {
         Map<String, String> headers = Map.of("Accept", ApiClient.OBJECT_DOCUMENT);
         JsonNode document =
                 KeyPages.parse(
-                        client.request("GET", KeySpace.ORDINARY.path(bucket, key), headers, null)
+                        client.request(
+                                        "GET",
+                                        KeySpacePath.ORDINARY.path(bucket, key),
+                                        headers,
+                                        null)
                                 .successful()
                                 .body());
         List<String> siblings = new ArrayList<>();
@@ -195,8 +199,8 @@ class ExportImportTest {
 
     private static void assertRestored(Entry entry, String from, String to) {
         assertThat(siblings(to, entry.key())).isEqualTo(siblings(from, entry.key()));
-        ApiClient.Answer before = client.get(KeySpace.ORDINARY.path(from, entry.key()));
-        ApiClient.Answer after = client.get(KeySpace.ORDINARY.path(to, entry.key()));
+        ApiClient.ApiResponse before = client.get(KeySpacePath.ORDINARY.path(from, entry.key()));
+        ApiClient.ApiResponse after = client.get(KeySpacePath.ORDINARY.path(to, entry.key()));
         assertThat(after.status()).isEqualTo(before.status());
         if (before.status() == 200) {
             assertThat(after.body()).isEqualTo(before.body());

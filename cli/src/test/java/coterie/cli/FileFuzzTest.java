@@ -3,8 +3,8 @@ package coterie.cli;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.config.Identity;
 import coterie.config.InvalidSettingException;
+import coterie.config.NodeIdentity;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
 import coterie.ring.property.Fuzz;
@@ -32,12 +32,12 @@ class FileFuzzTest {
         Fuzz.texts(
                 Stream.of(sound).map(text -> text.replace("'", "\"")).toList(),
                 text -> {
-                    Records records =
-                            Records.of(
-                                    new FileText(
+                    RecordReader records =
+                            RecordReader.of(
+                                    new LookaheadReader(
                                             new ByteArrayInputStream(text.getBytes(ISO_8859_1))),
                                     keyField);
-                    for (Records.Found found = records.next();
+                    for (RecordReader.Found found = records.next();
                             found != null;
                             found = records.next()) {
                         ImportedLine.read(found.json(), found.line(), keyField);
@@ -72,7 +72,7 @@ class FileFuzzTest {
                         file.setLength(text.length());
                         SettingSources sources = new SettingSources().file(path);
                         Settings.from(sources);
-                        Identity.from(sources);
+                        NodeIdentity.from(sources);
                     },
                     InvalidSettingException.class);
         }
@@ -106,7 +106,7 @@ class FileFuzzTest {
         Fuzz.bytes(
                 _ -> sound.replace("'", "\"").getBytes(ISO_8859_1),
                 bytes -> {
-                    ClusterExport export = ClusterExport.read(bytes, Path.of("index"));
+                    ExportIndex export = ExportIndex.read(bytes, Path.of("index"));
                     assertThat(export.done()).isBetween(0, export.parts().size());
                     export.parts().forEach(part -> assertThat(part.bucket()).isNotNull());
                 },

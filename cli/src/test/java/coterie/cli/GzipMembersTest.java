@@ -31,9 +31,9 @@ class GzipMembersTest {
                         return 0;
                     }
                 };
-        Records records = Records.of(new FileText(pipe), null);
+        RecordReader records = RecordReader.of(new LookaheadReader(pipe), null);
         List<String> all = new ArrayList<>();
-        for (Records.Found found = records.next(); found != null; found = records.next()) {
+        for (RecordReader.Found found = records.next(); found != null; found = records.next()) {
             all.add(new String(found.json(), StandardCharsets.UTF_8));
         }
         return all;

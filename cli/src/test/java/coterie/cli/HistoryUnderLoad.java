@@ -46,7 +46,7 @@ final class HistoryUnderLoad implements AutoCloseable {
     /** For each client to end its request. */
     private static final long TIMEOUT_SECONDS = 2 * REQUEST_SECONDS;
 
-    private final ProcessCluster cluster;
+    private final PartitionableCluster cluster;
     private final int keys;
     private final AtomicLongArray known;
     private final List<Client> clients = new ArrayList<>();
@@ -84,7 +84,7 @@ final class HistoryUnderLoad implements AutoCloseable {
         }
     }
 
-    HistoryUnderLoad(ProcessCluster cluster, int keys, int clients) {
+    HistoryUnderLoad(PartitionableCluster cluster, int keys, int clients) {
         this.cluster = cluster;
         this.keys = keys;
         this.known = new AtomicLongArray(keys);
@@ -117,7 +117,7 @@ final class HistoryUnderLoad implements AutoCloseable {
     void run(String name, int requests) {
         start(name);
         Phase running = phases.get(name);
-        ProcessCluster.await(
+        PartitionableCluster.await(
                 requests + " requests were made",
                 () -> running == null || running.requests() >= requests || broken.get() != null);
     }

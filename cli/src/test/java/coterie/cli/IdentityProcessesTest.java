@@ -73,7 +73,8 @@ class IdentityProcessesTest {
         return new ApiClient("http://127.0.0.1:" + http.get(place));
     }
 
-    private ApiClient.Answer put(int place, String key, String value, Map<String, String> headers) {
+    private ApiClient.ApiResponse put(
+            int place, String key, String value, Map<String, String> headers) {
         Map<String, String> all = new TreeMap<>(headers);
         all.put("Content-Type", "text/plain");
 
@@ -139,7 +140,7 @@ class IdentityProcessesTest {
 
         assertThat(second.exitStatus()).isEqualTo(1);
         assertThat(second.errors()).contains("node n2 is already running");
-        ProcessCluster.await(
+        PartitionableCluster.await(
                 "n1 has logged it", () -> one.errors().contains("node n2 is already running"));
         assertThat(put(1, "k", "v", Map.of("Coterie-W", "all")).status()).isEqualTo(204);
     }
@@ -155,17 +156,18 @@ class IdentityProcessesTest {
         awaitReady(joined, other);
         assertThat(document(0, "/v1/cluster").path("cluster"))
                 .isNotEqualTo(document(1, "/v1/cluster").path("cluster"));
-        ProcessCluster.await("both have joined", () -> isActive(0, "n2") && isActive(1, "n2"));
+        PartitionableCluster.await(
+                "both have joined", () -> isActive(0, "n2") && isActive(1, "n2"));
         stop(joined, other);
 
         NodeUnderTest moved = launch("theirs2", "n2", 2);
         awaitReady(moved);
 
-        ProcessCluster.await(
+        PartitionableCluster.await(
                 "the strangers have met", () -> ours.errors().contains("belongs to cluster"));
         assertThat(put(0, "k", "a secret", Map.of("Coterie-W", "one")).status()).isEqualTo(204);
         assertThat(client(2).get("/v1/kv/b/k?replica=n2").status()).isEqualTo(404);
-        ProcessCluster.await(
+        PartitionableCluster.await(
                 "its own cluster finds it there",
                 () -> put(1, "k", "known", Map.of("Coterie-W", "all")).status() == 204);
     }
@@ -195,8 +197,8 @@ class IdentityProcessesTest {
                 launch("two", "n2", 4, "--cluster", after),
                 launch("three", "n3", 5, "--cluster", after));
 
-        ProcessCluster.await("they find each other", () -> get(3, "/v1/kv/b/k").equals("v"));
-        ProcessCluster.await(
+        PartitionableCluster.await("they find each other", () -> get(3, "/v1/kv/b/k").equals("v"));
+        PartitionableCluster.await(
                 "the new addresses are agreed on",
                 () -> get(3, "/v1/cluster").contains("127.0.0.1:" + peers.get(5)));
     }
@@ -214,7 +216,7 @@ class IdentityProcessesTest {
         awaitReady(two);
 
         assertThat(two.errors()).contains("--cluster is used only to locate members");
-        ProcessCluster.await(
+        PartitionableCluster.await(
                 "it takes part from there",
                 () -> put(0, "k", "v", Map.of("Coterie-W", "all")).status() == 204);
     }
@@ -228,13 +230,13 @@ class IdentityProcessesTest {
         awaitReady(one, two);
         NodeUnderTest three = launch("three", "n3", 2, "--join", "127.0.0.1:" + peers.get(0));
         awaitReady(three);
-        ProcessCluster.await("n3 has joined", () -> isActive(0, "n3"));
+        PartitionableCluster.await("n3 has joined", () -> isActive(0, "n3"));
         two.close();
 
         NodeUnderTest toldOfNow = launch("empty", "n2", 1, "--cluster", list(0, 1, 2));
-        ProcessCluster.await(
+        PartitionableCluster.await(
                 "they have met", () -> toldOfNow.errors().contains("belongs to cluster"));
-        ProcessCluster.await(
+        PartitionableCluster.await(
                 "it says why it does not serve",
                 () -> get(1, "/health/ready").contains("belongs to cluster"));
         toldOfNow.close();
@@ -253,7 +255,7 @@ class IdentityProcessesTest {
         awaitReady(one);
         NodeUnderTest two = launch("two", "n2", 1, "--join", "127.0.0.1:" + peers.get(0));
         awaitReady(two);
-        ProcessCluster.await("n2 has joined", () -> isActive(0, "n2"));
+        PartitionableCluster.await("n2 has joined", () -> isActive(0, "n2"));
         stop(one);
         one = launch("one", "n1", 0, "--cluster", list(0));
         awaitReady(one);
@@ -278,7 +280,7 @@ class IdentityProcessesTest {
         awaitReady(one);
         NodeUnderTest two = launch("two", "n2", 1, "--join", "127.0.0.1:" + peers.get(0));
         awaitReady(two);
-        ProcessCluster.await("n2 has joined", () -> isActive(0, "n2"));
+        PartitionableCluster.await("n2 has joined", () -> isActive(0, "n2"));
         stop(one);
         Files.write(metadataLog, before);
 

@@ -6,8 +6,8 @@ import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
 import coterie.ring.NodeId;
+import coterie.server.HostContext;
 import coterie.server.LocalCluster;
-import coterie.server.ProcessShare;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -32,8 +32,8 @@ class ImportTest {
 
     @BeforeAll
     static void startCluster() throws Exception {
-        ProcessShare host =
-                new ProcessShare(
+        HostContext host =
+                new HostContext(
                         1,
                         "test",
                         broken -> {

@@ -12,7 +12,7 @@ import coterie.client.Transaction;
 import coterie.client.Versioned;
 import coterie.config.SettingSources;
 import coterie.verify.Canary;
-import coterie.verify.Findings;
+import coterie.verify.VerificationResults;
 import java.math.BigDecimal;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -193,7 +193,7 @@ class JavaClientTest {
                 .forEach(key -> cluster.run(0, "delete", "robbed", key, "--strong").printed());
         cluster.run(0, "put", "robbed", keys.getFirst(), "[]", "--n", "1").printed();
 
-        Findings findings = canary.conclude(Duration.ZERO);
+        VerificationResults findings = canary.conclude(Duration.ZERO);
 
         assertThat(findings.areGood()).isFalse();
         assertThat(findings.lines()).filteredOn(line -> line.startsWith("BROKEN")).hasSize(4);

@@ -1,6 +1,6 @@
 package coterie.cli;
 
-import static coterie.cli.ProcessCluster.await;
+import static coterie.cli.PartitionableCluster.await;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -23,7 +23,7 @@ class JoinProcessesTest {
     @TempDir private Path directory;
 
     /** What a node says the other is, or nothing where it is no member. */
-    private static String state(ProcessCluster cluster, int node, String of) {
+    private static String state(PartitionableCluster cluster, int node, String of) {
         for (JsonNode member : cluster.document(node, "/v1/cluster").path("members")) {
             if (member.path("id").asText().equals(of)) {
                 return member.path("state").asText();
@@ -32,9 +32,9 @@ class JoinProcessesTest {
         return "";
     }
 
-    private static void put(ProcessCluster cluster, int node, String key) {
+    private static void put(PartitionableCluster cluster, int node, String key) {
         byte[] value = key.getBytes(StandardCharsets.UTF_8);
-        ApiClient.Answer answer =
+        ApiClient.ApiResponse answer =
                 cluster.client(node)
                         .request("PUT", "/v1/kv/b/" + key, Map.of("Coterie-W", "2"), value);
         assertThat(answer.status())
@@ -44,7 +44,7 @@ class JoinProcessesTest {
 
     @Test
     void aNodeThatDiesWhileItJoinsJoinsByTheSameCommandAndKnowsItAfterwards() {
-        try (ProcessCluster cluster = new ProcessCluster(directory, 3, 4).startAll()) {
+        try (PartitionableCluster cluster = new PartitionableCluster(directory, 3, 4).startAll()) {
             cluster.join(3, 0, "--standby");
             await("n4 is a member", () -> state(cluster, 1, "n4").equals("standby"));
             cluster.kill(3);
@@ -63,7 +63,7 @@ class JoinProcessesTest {
         }
     }
 
-    private static int post(ProcessCluster cluster, String path) {
+    private static int post(PartitionableCluster cluster, String path) {
         return cluster.client(0)
                 .request("POST", "/v1/cluster/members/" + path, Map.of(), new byte[0])
                 .status();
@@ -71,7 +71,7 @@ class JoinProcessesTest {
 
     @Test
     void whoLeavesEndsInOrderAndWhoWasRemovedIsToldSoWhenItComesBack() {
-        try (ProcessCluster cluster = new ProcessCluster(directory, 3, 5).startAll()) {
+        try (PartitionableCluster cluster = new PartitionableCluster(directory, 3, 5).startAll()) {
             NodeUnderTest leaver = cluster.join(3, 0, "--standby");
             assertThat(leaver.line()).startsWith("ready ");
             assertThat(post(cluster, "n4/leave")).isEqualTo(202);
@@ -99,7 +99,7 @@ class JoinProcessesTest {
 
     @Test
     void aNodeThatJoinsGetsPartitionsAndOneThatLeavesEndsOnceItHasHandedItsOwnOver() {
-        try (ProcessCluster cluster = new ProcessCluster(directory, 3, 4).startAll()) {
+        try (PartitionableCluster cluster = new PartitionableCluster(directory, 3, 4).startAll()) {
             putAll(cluster);
             assertThat(cluster.join(3, 1).line()).startsWith("ready ");
             await("n4 is active", () -> state(cluster, 3, "n4").equals("active"));
@@ -114,7 +114,7 @@ class JoinProcessesTest {
     }
 
     /** Stores a value at each of the three founders in turn, once all of them reach all. */
-    private static void putAll(ProcessCluster cluster) {
+    private static void putAll(PartitionableCluster cluster) {
         for (int node = 0; node < 3; node++) {
             int from = node;
             await(
@@ -129,10 +129,10 @@ class JoinProcessesTest {
         }
     }
 
-    private static void readAllAt(ProcessCluster cluster, int node) {
+    private static void readAllAt(PartitionableCluster cluster, int node) {
         Map<String, String> strict = Map.of("Coterie-Quorum", "strict", "Coterie-R", "2");
         for (int i = 0; i < KEYS; i++) {
-            ApiClient.Answer read =
+            ApiClient.ApiResponse read =
                     cluster.client(node).request("GET", "/v1/kv/b/k" + i, strict, null);
             assertThat(read.status()).as("k" + i).isEqualTo(200);
             assertThat(new String(read.body(), StandardCharsets.UTF_8)).isEqualTo("k" + i);
@@ -141,7 +141,7 @@ class JoinProcessesTest {
 
     @Test
     void aNewProcessTakesThePlaceOfAKilledOneAndHoldsAllThatItHeld() {
-        try (ProcessCluster cluster = new ProcessCluster(directory, 3, 4).startAll()) {
+        try (PartitionableCluster cluster = new PartitionableCluster(directory, 3, 4).startAll()) {
             putAll(cluster);
             cluster.kill(1);
             await("n2 is away", () -> !cluster.reaches(0, 1) && !cluster.reaches(2, 1));
@@ -170,7 +170,7 @@ class JoinProcessesTest {
 
     @Test
     void whoFoundedAloneAndLostItsDiskDoesNotFoundAgain() {
-        try (ProcessCluster cluster = new ProcessCluster(directory, 1, 2).startAll()) {
+        try (PartitionableCluster cluster = new PartitionableCluster(directory, 1, 2).startAll()) {
             assertThat(cluster.join(1, 0, "--standby").line()).startsWith("ready ");
             cluster.kill(0);
             cluster.wipe(0);
@@ -192,7 +192,7 @@ class JoinProcessesTest {
 
     @Test
     void whoCannotBeAMemberIsToldWhyAndTheRingStaysAsItIs() {
-        try (ProcessCluster cluster = new ProcessCluster(directory, 3, 5).startAll()) {
+        try (PartitionableCluster cluster = new PartitionableCluster(directory, 3, 5).startAll()) {
             assertRejected(
                     cluster.joinAs("n2", 3, 0), "n2 is already a member, at " + cluster.peer(1));
             assertRejected(cluster.join(3, 4), "cannot join: 127.0.0.1:", "cannot be reached");

@@ -29,9 +29,9 @@ class LargeRecordsTest {
 
     @Test
     void aNodeShedsReadsForWhoseRecordsItHasNoRoom() throws IOException {
-        try (ProcessCluster cluster = new ProcessCluster(directory, 2).startAll()) {
+        try (PartitionableCluster cluster = new PartitionableCluster(directory, 2).startAll()) {
             ApiClient client = cluster.client(0);
-            ProcessCluster.await("n1 reaches n2", () -> cluster.reaches(0, 1));
+            PartitionableCluster.await("n1 reaches n2", () -> cluster.reaches(0, 1));
             for (int i = 0; i < SIBLINGS; i++) {
                 var _ = client.request("PUT", PATH, Map.of(), new byte[1 << 20]).successful();
             }
@@ -40,13 +40,14 @@ class LargeRecordsTest {
                 assertThat(readAtOnce(cluster, r))
                         .as("R = %d", r)
                         .containsOnly("HTTP/1.1 300", "HTTP/1.1 429");
-                ProcessCluster.await("n1 serves it again", () -> client.get(PATH).status() == 300);
+                PartitionableCluster.await(
+                        "n1 serves it again", () -> client.get(PATH).status() == 300);
             }
         }
     }
 
     /** The node stands still while the requests are sent, so that it finds them all together. */
-    private static List<String> readAtOnce(ProcessCluster cluster, int r) throws IOException {
+    private static List<String> readAtOnce(PartitionableCluster cluster, int r) throws IOException {
         NodeUnderTest node = Objects.requireNonNull(cluster.process(0));
         int port = URI.create(cluster.url(0)).getPort();
         String request = "GET " + PATH + " HTTP/1.1\r\nHost: n1\r\nCoterie-R: " + r + "\r\n\r\n";

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
 import coterie.config.Settings;
+import coterie.server.HostContext;
 import coterie.server.LocalCluster;
-import coterie.server.ProcessShare;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -93,8 +93,8 @@ class LauncherTest {
 
     /** A cluster of one for those commands that need some. */
     private LocalCluster cluster() throws Exception {
-        ProcessShare host =
-                new ProcessShare(
+        HostContext host =
+                new HostContext(
                         1,
                         "test",
                         broken -> {
@@ -125,7 +125,7 @@ class LauncherTest {
                     """
                             .formatted(url);
             assertThat(shell(SCRIPT, thisBuild(""), line)).isEqualTo(new Ended(0, "", ""));
-            ApiClient.Answer stored = new ApiClient(url).get("/v1/kv/cities/Z%C3%BCrich");
+            ApiClient.ApiResponse stored = new ApiClient(url).get("/v1/kv/cities/Z%C3%BCrich");
             assertThat(new String(stored.body(), StandardCharsets.UTF_8)).isEqualTo("Grüße");
         } finally {
             cluster.stop();

@@ -3,7 +3,7 @@ package coterie.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.verify.Canary;
-import coterie.verify.Findings;
+import coterie.verify.VerificationResults;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -25,13 +25,14 @@ final class Load implements AutoCloseable {
     /** Waits until some more answers are checked. */
     void proceed() {
         long before = canary.findings().checks();
-        ProcessCluster.await("the load goes on", () -> canary.findings().checks() > before + 100);
+        PartitionableCluster.await(
+                "the load goes on", () -> canary.findings().checks() > before + 100);
     }
 
     /** Ends the load, and returns the report, which must be good. */
     String assertGood() {
         close();
-        Findings findings = canary.conclude(Duration.ofMinutes(2));
+        VerificationResults findings = canary.conclude(Duration.ofMinutes(2));
         String report = String.join("\n", findings.lines());
         assertThat(findings.areGood()).as(report).isTrue();
         return report;

@@ -66,7 +66,7 @@ class LockCommandTest {
         return directory.resolve("file");
     }
 
-    private ApiClient.Answer request(String method, String target, String body) {
+    private ApiClient.ApiResponse request(String method, String target, String body) {
         return new ApiClient("http://127.0.0.1:" + api.port())
                 .request(method, target, Map.of(), body.getBytes(StandardCharsets.UTF_8));
     }
@@ -259,13 +259,13 @@ class LockCommandTest {
     @Test
     void renewalComesFirstAndKillingBeforeTheTimeIsOver() {
         long ttl = TimeUnit.SECONDS.toNanos(30);
-        assertThat(LockDuty.of(0, ttl, false)).isEqualTo(LockDuty.NOTHING);
-        assertThat(LockDuty.of(ttl / 3 - 1, ttl, false)).isEqualTo(LockDuty.NOTHING);
-        assertThat(LockDuty.of(ttl / 3, ttl, false)).isEqualTo(LockDuty.RENEW);
-        assertThat(LockDuty.of(ttl / 3 * 2, ttl, false)).isEqualTo(LockDuty.TERMINATE);
-        assertThat(LockDuty.of(0, ttl, true)).isEqualTo(LockDuty.TERMINATE);
-        assertThat(LockDuty.of(ttl / 10 * 9, ttl, false)).isEqualTo(LockDuty.KILL);
-        assertThat(LockDuty.of(2 * ttl, ttl, true)).isEqualTo(LockDuty.KILL);
+        assertThat(LockAction.of(0, ttl, false)).isEqualTo(LockAction.NOTHING);
+        assertThat(LockAction.of(ttl / 3 - 1, ttl, false)).isEqualTo(LockAction.NOTHING);
+        assertThat(LockAction.of(ttl / 3, ttl, false)).isEqualTo(LockAction.RENEW);
+        assertThat(LockAction.of(ttl / 3 * 2, ttl, false)).isEqualTo(LockAction.TERMINATE);
+        assertThat(LockAction.of(0, ttl, true)).isEqualTo(LockAction.TERMINATE);
+        assertThat(LockAction.of(ttl / 10 * 9, ttl, false)).isEqualTo(LockAction.KILL);
+        assertThat(LockAction.of(2 * ttl, ttl, true)).isEqualTo(LockAction.KILL);
     }
 
     @Test

@@ -154,7 +154,7 @@ class ManualCommandsTest {
         here.put("127.0.0.1:9104", "127.0.0.1:" + ports.getLast());
         Path said = dir.resolve("dev.txt");
         Process dev = start(dev(page, ports.getFirst()), said);
-        ProcessCluster.await("dev is ready", () -> read(said).contains("ready http://"));
+        PartitionableCluster.await("dev is ready", () -> read(said).contains("ready http://"));
         peers().forEach(here::putIfAbsent);
         try (BufferedWriter toDev = dev.outputWriter(StandardCharsets.UTF_8)) {
             for (Step step : Step.of(ROOT.resolve(page))) {
@@ -203,15 +203,16 @@ class ManualCommandsTest {
             int before = read(said).length();
             toDev.write(step.command() + "\n");
             toDev.flush();
-            ProcessCluster.await(
+            PartitionableCluster.await(
                     step.toString(), () -> step.isShownBy(read(said).substring(before)));
         } else if (step.command().startsWith("./coterie serve ")) {
             Path output = dir.resolve("serve.txt");
             start(step.command(), output);
-            ProcessCluster.await(step.toString(), () -> step.isShownBy(read(output)));
+            PartitionableCluster.await(step.toString(), () -> step.isShownBy(read(output)));
         } else if (step.command().equals("./coterie status")) {
             // Who looks too early looks again.
-            ProcessCluster.await(step.toString(), () -> step.isShownBy(outputOf(step.command())));
+            PartitionableCluster.await(
+                    step.toString(), () -> step.isShownBy(outputOf(step.command())));
         } else {
             String output = outputOf(step.command());
             assertThat(step.isShownBy(output)).as("%s%nprinted%n%s", step, output).isTrue();

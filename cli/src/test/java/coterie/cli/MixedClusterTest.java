@@ -1,6 +1,6 @@
 package coterie.cli;
 
-import static coterie.cli.ProcessCluster.await;
+import static coterie.cli.PartitionableCluster.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -41,8 +41,8 @@ class MixedClusterTest {
     @Test
     void version010IsUpgradedNodeByNodeAndCanBeRolledBackUntilTheUpgradeIsFinal() throws Exception {
         String released = ReleasedBuild.classPath("0.1.0", "benchmarks/target/launcher/lib");
-        try (ProcessCluster cluster =
-                new ProcessCluster(directory, 3, 4, "--anti-entropy.interval=30s")) {
+        try (PartitionableCluster cluster =
+                new PartitionableCluster(directory, 3, 4, "--anti-entropy.interval=30s")) {
             cluster.runs(0, released);
             cluster.runs(1, released);
             cluster.tells(2, "--upgrade.hold");
@@ -83,8 +83,8 @@ class MixedClusterTest {
     @Test
     void version020IsUpgradedNodeByNodeAndCanBeRolledBack() throws Exception {
         String released = ReleasedBuild.classPath("0.2.0", "benchmarks/target/launcher/node");
-        try (ProcessCluster cluster =
-                new ProcessCluster(directory, 3, 4, "--anti-entropy.interval=30s")) {
+        try (PartitionableCluster cluster =
+                new PartitionableCluster(directory, 3, 4, "--anti-entropy.interval=30s")) {
             for (int node = 0; node < 3; node++) {
                 cluster.runs(node, released);
             }
@@ -121,7 +121,7 @@ class MixedClusterTest {
     @Test
     void version020FollowsATokenRotationAndWritesNothingForIfMatchAny() throws Exception {
         String released = ReleasedBuild.classPath("0.2.0", "benchmarks/target/launcher/node");
-        try (ProcessCluster cluster = new ProcessCluster(directory, 3, 3)) {
+        try (PartitionableCluster cluster = new PartitionableCluster(directory, 3, 3)) {
             cluster.runs(0, released);
             cluster.runs(1, released);
             cluster.startAll();
@@ -157,16 +157,17 @@ class MixedClusterTest {
         }
     }
 
-    private static Load load(ProcessCluster cluster, boolean withStrongKeys) {
+    private static Load load(PartitionableCluster cluster, boolean withStrongKeys) {
         Coterie client = Coterie.of(cluster.url(0), cluster.url(1), cluster.url(2));
         return new Load(new Canary(client, "canary", withStrongKeys));
     }
 
-    private static String version(ProcessCluster cluster, int node) {
+    private static String version(PartitionableCluster cluster, int node) {
         return cluster.document(node, "/v1/node").required("version").asText();
     }
 
-    private void restart(ProcessCluster cluster, Load load, int node, @Nullable String classPath) {
+    private void restart(
+            PartitionableCluster cluster, Load load, int node, @Nullable String classPath) {
         NodeUnderTest before = Objects.requireNonNull(cluster.process(node));
         before.terminate();
         assertThat(before.exitStatus()).isZero();
@@ -177,14 +178,14 @@ class MixedClusterTest {
         writeThroughAll(cluster, "after " + written.size(), 0, 1, 2, 3);
     }
 
-    private static void assertNothingNewIsOn(ProcessCluster cluster) {
+    private static void assertNothingNewIsOn(PartitionableCluster cluster) {
         assertThat(Ended.of("get", "--strong", "b", "k", "--url", cluster.url(2)).err())
                 .contains("not-ready", "every member");
         assertThat(Ended.of("token", "create", "a", "--role=admin", "--url", cluster.url(2)).err())
                 .contains("not-ready", "every member");
     }
 
-    private static int activeMembers(ProcessCluster cluster, int node) {
+    private static int activeMembers(PartitionableCluster cluster, int node) {
         int active = 0;
         for (JsonNode member : cluster.document(node, "/v1/cluster").path("members")) {
             active += member.path("state").asText().equals("active") ? 1 : 0;
@@ -193,7 +194,7 @@ class MixedClusterTest {
     }
 
     /** Each node coordinates some writes that all replicas must acknowledge. */
-    private void writeThroughAll(ProcessCluster cluster, String value, int... nodes) {
+    private void writeThroughAll(PartitionableCluster cluster, String value, int... nodes) {
         for (int node : nodes) {
             for (int i = 0; i < 20; i++) {
                 UnaryOperator<HttpRequest.Builder> put =
@@ -205,7 +206,7 @@ class MixedClusterTest {
         }
     }
 
-    private void assertAllIsReadFromAll(ProcessCluster cluster, int... nodes) {
+    private void assertAllIsReadFromAll(PartitionableCluster cluster, int... nodes) {
         for (int node : nodes) {
             written.forEach((key, value) -> {
                 HttpResponse<String> read = send(cluster, node, key, HttpRequest.Builder::GET);
@@ -216,7 +217,7 @@ class MixedClusterTest {
     }
 
     private HttpResponse<String> send(
-            ProcessCluster cluster,
+            PartitionableCluster cluster,
             int node,
             String key,
             UnaryOperator<HttpRequest.Builder> method) {

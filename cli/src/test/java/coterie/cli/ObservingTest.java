@@ -1,6 +1,6 @@
 package coterie.cli;
 
-import static coterie.cli.ProcessCluster.await;
+import static coterie.cli.PartitionableCluster.await;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -235,20 +235,20 @@ class ObservingTest {
     /** The node asks one of the two that stand still, and the other once that one is late. */
     @Test
     void anExplanationShowsTheHedgeOfARead() {
-        try (ProcessCluster cluster =
-                new ProcessCluster(directory, 3, "--partitions=4").startAll()) {
+        try (PartitionableCluster cluster =
+                new PartitionableCluster(directory, 3, "--partitions=4").startAll()) {
             List<NodeUnderTest> others =
                     Stream.of(1, 2)
                             .map(node -> Objects.requireNonNull(cluster.process(node)))
                             .toList();
             for (String path : List.of("/v1/kv/b/k", "/v1/strong/b/k")) {
                 cluster.client(0).request("PUT", path, Map.of(), new byte[1]).successful();
-                ProcessCluster.await(
+                PartitionableCluster.await(
                         "the node's own answer counts",
                         () -> !explainRead(cluster.url(0), path).contains("unverified"));
 
                 // A process may still respond for a moment after SIGSTOP was sent.
-                ProcessCluster.await(
+                PartitionableCluster.await(
                         "the read of " + path + " is hedged",
                         () -> {
                             others.forEach(NodeUnderTest::pause);

@@ -1,6 +1,6 @@
 package coterie.cli;
 
-import static coterie.cli.ProcessCluster.await;
+import static coterie.cli.PartitionableCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.charset.StandardCharsets;
@@ -28,7 +28,7 @@ class PausedNodeTest {
 
     @TempDir private Path directory;
 
-    private static int write(ProcessCluster cluster, int node, int key) {
+    private static int write(PartitionableCluster cluster, int node, int key) {
         return cluster.client(node)
                 .request(
                         "PUT",
@@ -40,7 +40,7 @@ class PausedNodeTest {
 
     @Test
     void writesThroughTheOthersGoOn() {
-        try (ProcessCluster cluster = new ProcessCluster(directory, NODES).startAll()) {
+        try (PartitionableCluster cluster = new PartitionableCluster(directory, NODES).startAll()) {
             for (int node = 0; node < NODES - 1; node++) {
                 int each = node;
                 await("it reaches the last", () -> cluster.reaches(each, NODES - 1));

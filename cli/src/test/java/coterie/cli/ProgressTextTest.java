@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class ProgressTextTest {
 
     private static InProgress json(String text) {
-        return Documents.read(
+        return AdminDocuments.read(
                 text.replace('\'', '"').getBytes(StandardCharsets.UTF_8), InProgress.class);
     }
 

@@ -44,7 +44,7 @@ class ProxiesTest {
         cluster = new ClusterHere(directory.resolve("data"), 3, new SettingSources()).withOwnId();
         for (int node = 0; node < 3; node++) {
             ApiClient api = cluster.api(node);
-            ProcessCluster.await(
+            PartitionableCluster.await(
                     "there are strong keys", () -> api.get("/v1/strong/b/none").status() == 404);
         }
     }

@@ -90,7 +90,7 @@ class RealProcessesTest {
             for (int node : new int[] {1, 0}) {
                 ApiClient client = new ApiClient("http://127.0.0.1:" + http.get(node));
                 for (String key : acknowledged) {
-                    ApiClient.Answer answer = client.get("/v1/kv/load/" + key);
+                    ApiClient.ApiResponse answer = client.get("/v1/kv/load/" + key);
                     assertThat(answer.status()).as(key).isEqualTo(200);
                     assertThat(new String(answer.body(), StandardCharsets.UTF_8))
                             .isEqualTo("value of " + key);
@@ -137,7 +137,7 @@ class RealProcessesTest {
             while (client.get("/health/ready").status() == 200) {
                 Thread.onSpinWait();
             }
-            ApiClient.Answer rejected = client.get("/v1/kv/b/k");
+            ApiClient.ApiResponse rejected = client.get("/v1/kv/b/k");
             assertThat(rejected.status()).isEqualTo(503);
             assertThat(new String(rejected.body(), StandardCharsets.UTF_8))
                     .contains("not-ready", "draining");

@@ -1,13 +1,13 @@
 package coterie.cli;
 
-import static coterie.cli.ProcessCluster.await;
+import static coterie.cli.PartitionableCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.config.Settings;
 import coterie.ring.NodeId;
+import coterie.server.HostContext;
 import coterie.server.LocalCluster;
-import coterie.server.ProcessShare;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,8 +32,8 @@ class RecoverTest {
 
     @BeforeEach
     void start() throws Exception {
-        ProcessShare host =
-                new ProcessShare(
+        HostContext host =
+                new HostContext(
                         1,
                         "test",
                         broken -> {
@@ -94,7 +94,7 @@ class RecoverTest {
         loseThree();
         assertThat(setN(1, 4, 1_500)).isEqualTo(503);
         assertThat(client(2).request("GET", "/v1/kv/carts/k", Map.of("Coterie-R", "1"), null))
-                .extracting(ApiClient.Answer::status)
+                .extracting(ApiClient.ApiResponse::status)
                 .isEqualTo(200);
         String clusterId = document(1, "/v1/cluster").get("cluster").asText();
 
@@ -129,7 +129,7 @@ class RecoverTest {
         assertThat(document(4, "/v1/cluster").get("epoch").asLong()).isGreaterThan(1_000_000);
         assertThat(document(4, "/v1/cluster").at("/members/0/voter").asBoolean()).isTrue();
         assertThat(client(4).request("GET", "/v1/kv/carts/k", Map.of("Coterie-R", "1"), null))
-                .extracting(ApiClient.Answer::status)
+                .extracting(ApiClient.ApiResponse::status)
                 .isEqualTo(200);
     }
 

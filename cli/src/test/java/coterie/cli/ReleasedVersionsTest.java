@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.config.Settings;
+import coterie.server.HostContext;
 import coterie.server.LocalCluster;
-import coterie.server.ProcessShare;
 import coterie.server.StartException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -62,13 +62,13 @@ class ReleasedVersionsTest {
         }
         List<String> urls = start("data");
         for (String url : List.of(urls.getFirst(), urls.getLast())) {
-            ProcessCluster.await(url + " has all", () -> held(url).equals(expected));
+            PartitionableCluster.await(url + " has all", () -> held(url).equals(expected));
         }
         JsonNode bucket = new ApiClient(urls.get(1)).document("/v1/buckets/lww");
         assertThat(bucket.path("n").asInt()).isEqualTo(2);
         assertThat(bucket.path("conflict").asText()).isEqualTo("last-write-wins");
         ApiClient first = new ApiClient(urls.getFirst());
-        ProcessCluster.await(
+        PartitionableCluster.await(
                 "they take strong keys",
                 () ->
                         first.request("PUT", "/v1/strong/b/k", Map.of(), new byte[1]).status()
@@ -121,7 +121,7 @@ class ReleasedVersionsTest {
                         NodeUnderTest.freePorts(3).getFirst(),
                         dir.resolve(directory),
                         Settings.defaults(),
-                        new ProcessShare(1, "test", crashes::add));
+                        new HostContext(1, "test", crashes::add));
         clusters.add(cluster);
         cluster.start();
         return cluster.urls();

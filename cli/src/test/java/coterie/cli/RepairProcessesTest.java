@@ -1,6 +1,6 @@
 package coterie.cli;
 
-import static coterie.cli.ProcessCluster.await;
+import static coterie.cli.PartitionableCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -66,19 +66,19 @@ class RepairProcessesTest {
                 key -> client.request("PUT", path(key), headers, value(prefix, key)).successful());
     }
 
-    private static String heldBy(ProcessCluster cluster, int node, int key) {
-        ApiClient.Answer answer =
+    private static String heldBy(PartitionableCluster cluster, int node, int key) {
+        ApiClient.ApiResponse answer =
                 cluster.client(node)
                         .request(
                                 "GET",
-                                path(key) + "?replica=" + ProcessCluster.id(node),
+                                path(key) + "?replica=" + PartitionableCluster.id(node),
                                 Map.of("Accept", ApiClient.OBJECT_DOCUMENT),
                                 null)
                         .successfulOrAbsent();
         return new String(answer.body(), StandardCharsets.UTF_8);
     }
 
-    private static void assertEqualAt(ProcessCluster cluster, int keys, int... nodes) {
+    private static void assertEqualAt(PartitionableCluster cluster, int keys, int... nodes) {
         inParallel(
                 keys,
                 key -> {
@@ -90,7 +90,7 @@ class RepairProcessesTest {
                 });
     }
 
-    private static boolean hasNoHints(ProcessCluster cluster, int... nodes) {
+    private static boolean hasNoHints(PartitionableCluster cluster, int... nodes) {
         for (int node : nodes) {
             if (!cluster.document(node, "/v1/hints").path("targets").isEmpty()) {
                 return false;
@@ -112,7 +112,7 @@ class RepairProcessesTest {
     }
 
     private void missAndCatchUp(int writes) {
-        try (ProcessCluster cluster = new ProcessCluster(directory, 3).startAll()) {
+        try (PartitionableCluster cluster = new PartitionableCluster(directory, 3).startAll()) {
             write(cluster.client(0), "before", 100);
             cluster.kill(2);
             write(cluster.client(0), "during", writes);
@@ -124,7 +124,7 @@ class RepairProcessesTest {
                     writes,
                     key -> assertThat(heldBy(cluster, 2, key)).contains("\"during" + key + "\""));
             assertEqualAt(cluster, 500, 0, 1, 2);
-            ApiClient.Answer answer =
+            ApiClient.ApiResponse answer =
                     cluster.client(2)
                             .request("GET", path(777), Map.of("Coterie-N", "1"), null)
                             .successful();
@@ -135,7 +135,7 @@ class RepairProcessesTest {
     @Test
     void bothSidesOfACutTakeWritesAndEveryReplicaHasThemAllOnceItIsHealed() {
         int keys = 400;
-        try (ProcessCluster cluster = new ProcessCluster(directory, 4).startAll()) {
+        try (PartitionableCluster cluster = new PartitionableCluster(directory, 4).startAll()) {
             cluster.cutAfter(2);
             await(
                     "each side knows that it is alone",
@@ -184,7 +184,7 @@ class RepairProcessesTest {
     }
 
     private void wipeAndCompare(int keys) {
-        try (ProcessCluster cluster = new ProcessCluster(directory, 3).startAll()) {
+        try (PartitionableCluster cluster = new PartitionableCluster(directory, 3).startAll()) {
             write(cluster.client(0), "kept", keys);
             cluster.kill(1);
             cluster.wipe(1);

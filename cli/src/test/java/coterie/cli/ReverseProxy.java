@@ -91,7 +91,7 @@ final class ReverseProxy implements AutoCloseable {
                         .redirectErrorStream(true)
                         .redirectOutput(log.toFile())
                         .start();
-        ProcessCluster.await("the proxy listens", () -> !process.isAlive() || isListening());
+        PartitionableCluster.await("the proxy listens", () -> !process.isAlive() || isListening());
         assertThat(process.isAlive()).as(Files.readString(log)).isTrue();
     }
 

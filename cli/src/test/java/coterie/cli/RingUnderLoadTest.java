@@ -1,6 +1,6 @@
 package coterie.cli;
 
-import static coterie.cli.ProcessCluster.await;
+import static coterie.cli.PartitionableCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -24,8 +24,8 @@ class RingUnderLoadTest {
     @TempDir private Path directory;
 
     /** Three nodes that have met, and hold nothing that was not compared: a disk begins so. */
-    private ProcessCluster cluster(int nodes) {
-        ProcessCluster cluster = new ProcessCluster(directory, 3, nodes).startAll();
+    private PartitionableCluster cluster(int nodes) {
+        PartitionableCluster cluster = new PartitionableCluster(directory, 3, nodes).startAll();
         for (int node = 0; node < 3; node++) {
             int each = node;
             await(
@@ -35,7 +35,7 @@ class RingUnderLoadTest {
         return cluster;
     }
 
-    private static void post(ProcessCluster cluster, int node, String path) {
+    private static void post(PartitionableCluster cluster, int node, String path) {
         int status =
                 cluster.client(node)
                         .request("POST", "/v1/cluster/members/" + path, Map.of(), new byte[0])
@@ -44,7 +44,7 @@ class RingUnderLoadTest {
     }
 
     /** Whether all of these nodes know that nothing is in progress and go by as many members. */
-    private static boolean isSettled(ProcessCluster cluster, int members, int... nodes) {
+    private static boolean isSettled(PartitionableCluster cluster, int members, int... nodes) {
         for (int node : nodes) {
             JsonNode seen = cluster.document(node, "/v1/cluster");
             boolean isDone = seen.path("change").isMissingNode() || seen.path("change").isNull();
@@ -59,7 +59,7 @@ class RingUnderLoadTest {
         return true;
     }
 
-    private static void join(ProcessCluster cluster, int node, int members, int... others) {
+    private static void join(PartitionableCluster cluster, int node, int members, int... others) {
         assertThat(cluster.join(node, others[0]).line()).startsWith("ready ");
         await("n" + (node + 1) + " is active", () -> isSettled(cluster, members, others));
     }
@@ -68,7 +68,7 @@ class RingUnderLoadTest {
     @Test
     void nothingIsLostOrStaleWhileANodeJoinsAndAnotherLeaves(TestReporter reporter)
             throws InterruptedException {
-        try (ProcessCluster cluster = cluster(4);
+        try (PartitionableCluster cluster = cluster(4);
                 HistoryUnderLoad load = new HistoryUnderLoad(cluster, 60, 3)) {
             load.entry(0, 1, 2);
             load.run("quiet", 300);
@@ -90,7 +90,7 @@ class RingUnderLoadTest {
     @Tag("long")
     @Tag("processes")
     void nothingIsLostOrStaleThroughAllChanges(TestReporter reporter) throws InterruptedException {
-        try (ProcessCluster cluster = cluster(6);
+        try (PartitionableCluster cluster = cluster(6);
                 HistoryUnderLoad load = new HistoryUnderLoad(cluster, 2_000, 4)) {
             load.entry(0, 1, 2);
             load.run("quiet", 10_000);

@@ -43,8 +43,8 @@ class SessionProcessesTest {
 
     @Test
     void noneGoesBackThroughCutsKillsAndChangesOfN() {
-        try (ProcessCluster cluster =
-                new ProcessCluster(directory, NODES, "--hints.enabled", "false").startAll()) {
+        try (PartitionableCluster cluster =
+                new PartitionableCluster(directory, NODES, "--hints.enabled", "false").startAll()) {
 
             setN(cluster, 3);
             wander(cluster);
@@ -65,18 +65,18 @@ class SessionProcessesTest {
     }
 
     /** The bucket's own R and W promise nothing. */
-    private static void setN(ProcessCluster cluster, int n) {
+    private static void setN(PartitionableCluster cluster, int n) {
         byte[] body = ("{\"n\":" + n + ",\"r\":1,\"w\":1}").getBytes(UTF_8);
-        ProcessCluster.await(
+        PartitionableCluster.await(
                 "n is " + n,
                 () ->
                         cluster.client(0).request("PUT", "/v1/buckets/b", Map.of(), body).status()
                                 == 200);
     }
 
-    private void wander(ProcessCluster cluster) {
+    private void wander(PartitionableCluster cluster) {
         int enough = history.judged() + 3 * KEYS;
-        ProcessCluster.await(
+        PartitionableCluster.await(
                 "enough reads were served",
                 () -> {
                     for (int i = 0; i < REQUESTS; i++) {
@@ -93,7 +93,7 @@ class SessionProcessesTest {
     private void request(ApiClient node, int key) {
         String target = "/v1/kv/b/k" + key;
         if (random.nextInt(4) > 0) {
-            ApiClient.Answer answer = node.request("GET", target, HEADERS, null);
+            ApiClient.ApiResponse answer = node.request("GET", target, HEADERS, null);
             if (answer.status() < 400 || answer.status() == 404) {
                 history.read(
                         random.nextInt(SESSIONS),

@@ -32,8 +32,8 @@ class SoakTest {
     @Test
     void noPromiseIsBrokenAndNothingLeaks(@TempDir Path directory) throws Exception {
         RandomGenerator random = new SplittableRandom(Long.getLong("soak.seed", 1));
-        try (ProcessCluster cluster =
-                        new ProcessCluster(directory, NODES, "--anti-entropy.interval=1m")
+        try (PartitionableCluster cluster =
+                        new PartitionableCluster(directory, NODES, "--anti-entropy.interval=1m")
                                 .startAll();
                 Load load =
                         new Load(
@@ -69,7 +69,7 @@ class SoakTest {
     }
 
     /** Some faults are shorter than a lease, and some longer. */
-    private static String strike(ProcessCluster cluster, RandomGenerator random)
+    private static String strike(PartitionableCluster cluster, RandomGenerator random)
             throws InterruptedException {
         int node = random.nextInt(1, NODES);
         Duration lasts = Duration.ofMillis(random.nextLong(200, 14_000));

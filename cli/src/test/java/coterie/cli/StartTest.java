@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.config.Settings;
+import coterie.server.HostContext;
 import coterie.server.LocalCluster;
-import coterie.server.ProcessShare;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -73,8 +73,8 @@ class StartTest {
     }
 
     private LocalCluster cluster() throws Exception {
-        ProcessShare host =
-                new ProcessShare(
+        HostContext host =
+                new HostContext(
                         2,
                         "test",
                         broken -> {

@@ -11,8 +11,8 @@ import coterie.replication.api.PutRequest;
 import coterie.replication.api.WriteOutcome;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
+import coterie.server.HostContext;
 import coterie.server.LocalCluster;
-import coterie.server.ProcessShare;
 import coterie.storage.version.Content;
 import java.io.IOException;
 import java.io.InputStream;
@@ -53,7 +53,7 @@ final class StoppedNodesTest {
     }
 
     private WeakReference<Object> stopped(String name, boolean killed) throws Exception {
-        ProcessShare host = new ProcessShare(1, "test", _ -> {});
+        HostContext host = new HostContext(1, "test", _ -> {});
         int port = NodeUnderTest.freePorts(1).getFirst();
         LocalCluster cluster =
                 new LocalCluster(1, port, directory.resolve(name), Settings.defaults(), host);
@@ -80,7 +80,7 @@ final class StoppedNodesTest {
                         port,
                         directory.resolve("sending"),
                         settings,
-                        new ProcessShare(1, "test", _ -> {}));
+                        new HostContext(1, "test", _ -> {}));
         cluster.start();
         put(cluster, new Content("application/x", new byte[LONG_BYTES]));
         try (Socket client = new Socket(InetAddress.getLoopbackAddress(), port)) {
@@ -114,7 +114,7 @@ final class StoppedNodesTest {
                         port,
                         directory.resolve("failing"),
                         Settings.defaults(),
-                        new ProcessShare(1, "test", broken::add));
+                        new HostContext(1, "test", broken::add));
         cluster.start();
         put(cluster, new Content("text/plain\r\nEvil: 1", new byte[1]));
         assertThat(status(port, PATH)).isEqualTo("HTTP/1.1 500");

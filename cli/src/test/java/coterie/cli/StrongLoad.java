@@ -49,7 +49,7 @@ final class StrongLoad implements AutoCloseable {
     /** Returns once so many more requests have had an answer. */
     void awaitAnswers(int count) {
         int wanted = answered.get() + count;
-        ProcessCluster.await(
+        PartitionableCluster.await(
                 count + " more requests are answered",
                 () -> {
                     turns.drainPermits();
@@ -101,7 +101,7 @@ final class StrongLoad implements AutoCloseable {
         }
     }
 
-    private static StrongOutcome outcome(ApiClient.Answer answer) {
+    private static StrongOutcome outcome(ApiClient.ApiResponse answer) {
         Version version = Version.parse(String.valueOf(answer.tag()).replace("\"", ""));
         return switch (answer.status()) {
             case 200 ->

@@ -1,6 +1,6 @@
 package coterie.cli;
 
-import static coterie.cli.ProcessCluster.await;
+import static coterie.cli.PartitionableCluster.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -30,7 +30,7 @@ class StrongProcessesTest {
 
     @TempDir private Path directory;
 
-    private static String run(ProcessCluster cluster, int node, String... arguments) {
+    private static String run(PartitionableCluster cluster, int node, String... arguments) {
         Ended ended =
                 Ended.of(
                         Stream.concat(Stream.of(arguments), Stream.of("--url", cluster.url(node)))
@@ -43,11 +43,11 @@ class StrongProcessesTest {
         return node.request("PUT", "/v1/strong/b/k", headers, value.getBytes(UTF_8)).status();
     }
 
-    private static int figure(ProcessCluster cluster, int node, String name) {
+    private static int figure(PartitionableCluster cluster, int node, String name) {
         return cluster.document(node, "/v1/node").path("strong").path(name).asInt(-1);
     }
 
-    private static void trouble(ProcessCluster cluster, int rounds) throws Exception {
+    private static void trouble(PartitionableCluster cluster, int rounds) throws Exception {
         List<ApiClient> nodes = IntStream.range(0, NODES).mapToObj(cluster::client).toList();
         try (StrongLoad load = new StrongLoad(nodes);
                 Bank bank = new Bank(nodes)) {
@@ -78,7 +78,7 @@ class StrongProcessesTest {
 
     @Test
     void historiesAreLinearizableAndTheBankBalancesThroughKillsPausesAndCuts() throws Exception {
-        try (ProcessCluster cluster = new ProcessCluster(directory, NODES).startAll()) {
+        try (PartitionableCluster cluster = new PartitionableCluster(directory, NODES).startAll()) {
             trouble(cluster, 1);
         }
     }
@@ -87,15 +87,15 @@ class StrongProcessesTest {
     @Tag("long")
     @Tag("processes")
     void historiesAreLinearizableThroughManyOfThem() throws Exception {
-        try (ProcessCluster cluster = new ProcessCluster(directory, NODES).startAll()) {
+        try (PartitionableCluster cluster = new PartitionableCluster(directory, NODES).startAll()) {
             trouble(cluster, 9);
         }
     }
 
     @Test
     void aHolderThatStoodStillForLongerThanItsTtlCannotWrite() {
-        try (ProcessCluster cluster =
-                        new ProcessCluster(directory, 1, "--strong.copies", "5").startAll();
+        try (PartitionableCluster cluster =
+                        new PartitionableCluster(directory, 1, "--strong.copies", "5").startAll();
                 NodeUnderTest holder =
                         NodeUnderTest.start(
                                 directory,
@@ -140,8 +140,8 @@ class StrongProcessesTest {
     @Tag("long")
     @Tag("processes")
     void theLastReplicaServesAgainOnceTheLossIsAccepted() {
-        try (ProcessCluster cluster =
-                new ProcessCluster(directory, NODES, "--ring.lease", "2s").startAll()) {
+        try (PartitionableCluster cluster =
+                new PartitionableCluster(directory, NODES, "--ring.lease", "2s").startAll()) {
             assertThat(put(cluster.client(0), "first", Map.of())).isEqualTo(204);
             for (int node = 0; node < NODES; node++) {
                 int each = node;

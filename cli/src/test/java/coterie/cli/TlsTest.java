@@ -1,6 +1,6 @@
 package coterie.cli;
 
-import static coterie.cli.ProcessCluster.await;
+import static coterie.cli.PartitionableCluster.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -11,9 +11,9 @@ import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
 import coterie.replication.vertx.Authority;
-import coterie.replication.vertx.PeerGuard;
+import coterie.replication.vertx.PeerAuthenticator;
 import coterie.ring.NodeId;
-import coterie.security.CertificateRenewal;
+import coterie.security.CertificateReloader;
 import coterie.security.Certificates;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
@@ -254,8 +254,8 @@ class TlsTest {
         Certificates.Source source =
                 Objects.requireNonNull(Settings.from(settings()).security().tls());
         NodeId n1 = new NodeId("n1");
-        CertificateRenewal renewal = new CertificateRenewal(source, n1);
-        PeerGuard.Tls before = renewal.forPeers();
+        CertificateReloader renewal = new CertificateReloader(source, n1);
+        PeerAuthenticator.Tls before = renewal.forPeers();
         Consumer<String> assertRejected =
                 why -> {
                     assertThat(renewal.renew()).isFalse();

@@ -1,6 +1,6 @@
 package coterie.cli;
 
-import static coterie.cli.ProcessCluster.await;
+import static coterie.cli.PartitionableCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -26,15 +26,15 @@ class ZonesProcessesTest {
     private NodeUnderTest start(int node) {
         List<String> cluster = new ArrayList<>();
         for (int to = 0; to < NODES; to++) {
-            cluster.add(ProcessCluster.id(to) + "=127.0.0.1:" + ports.get(to));
+            cluster.add(PartitionableCluster.id(to) + "=127.0.0.1:" + ports.get(to));
         }
         return NodeUnderTest.start(
                 directory,
                 "serve",
                 "--id",
-                ProcessCluster.id(node),
+                PartitionableCluster.id(node),
                 "--data",
-                directory.resolve(ProcessCluster.id(node)).toString(),
+                directory.resolve(PartitionableCluster.id(node)).toString(),
                 "--http",
                 "127.0.0.1:" + ports.get(NODES + node),
                 "--peer",

@@ -17,7 +17,7 @@ class DocumentsFuzzTest {
                         + "{'contentType':'text/x;charset=latin1','text':'x'}]}";
         Fuzz.bytes(
                 _ -> sound.replace("'", "\"").getBytes(UTF_8),
-                Documents::entries,
+                DocumentCodec::entries,
                 UncheckedIOException.class);
     }
 }

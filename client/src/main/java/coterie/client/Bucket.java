@@ -43,7 +43,7 @@ public final class Bucket<T> {
         }
         byte[] body = response.successful().body();
         return response.status() == 300
-                ? Documents.entries(body).stream().flatMap(sibling -> sibling.value().stream())
+                ? DocumentCodec.entries(body).stream().flatMap(sibling -> sibling.value().stream())
                 : Stream.of(body);
     }
 

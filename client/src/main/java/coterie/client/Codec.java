@@ -28,11 +28,11 @@ public record Codec<T>(
     }
 
     public static <T> Codec<T> json(Class<T> type) {
-        return json(Documents.JSON, Documents.JSON.constructType(type));
+        return json(DocumentCodec.JSON, DocumentCodec.JSON.constructType(type));
     }
 
     public static <T> Codec<T> json(TypeReference<T> type) {
-        return json(Documents.JSON, Documents.JSON.constructType(type));
+        return json(DocumentCodec.JSON, DocumentCodec.JSON.constructType(type));
     }
 
     /** By a mapper of your own. */

@@ -24,11 +24,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Coterie {
 
-    private final Nodes nodes;
+    private final RequestDispatcher nodes;
     private final Map<String, String> headers;
     private final Duration timeout;
 
-    private Coterie(Nodes nodes, Map<String, String> headers, Duration timeout) {
+    private Coterie(RequestDispatcher nodes, Map<String, String> headers, Duration timeout) {
         this.timeout = timeout;
         this.nodes = nodes;
         this.headers = headers;
@@ -119,7 +119,7 @@ public final class Coterie {
 
         public Coterie build() {
             return new Coterie(
-                    new Nodes(urls, Connections.of(tls, urls), attempts, probes),
+                    new RequestDispatcher(urls, HttpClients.of(tls, urls), attempts, probes),
                     headers,
                     patience);
         }

@@ -20,7 +20,7 @@ public record KeyPage(List<String> keys, @Nullable String next) {
             Coterie client, String path, String prefix, @Nullable String after) {
         String query =
                 "?prefix="
-                        + Request.escape(Documents.key(prefix))
+                        + Request.escape(DocumentCodec.key(prefix))
                         + (after == null ? "" : "&after=" + Request.escape(after));
         return client.send(Request.of("GET", path + query))
                 .thenApply(response -> {

@@ -52,6 +52,6 @@ public final class Lock {
                 Request.of(method, "/v1/locks/" + Request.escape(name))
                         .withBody(
                                 "application/json",
-                                Documents.JSON.valueToTree(body).toString().getBytes(UTF_8)));
+                                DocumentCodec.JSON.valueToTree(body).toString().getBytes(UTF_8)));
     }
 }

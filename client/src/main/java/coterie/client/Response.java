@@ -119,7 +119,7 @@ public final class Response {
     /** The body as JSON; a missing node where it is none. */
     public JsonNode json() {
         try {
-            return Documents.JSON.readTree(body());
+            return DocumentCodec.JSON.readTree(body());
         } catch (IOException notJson) {
             return MissingNode.getInstance();
         }

@@ -44,7 +44,7 @@ public final class StrongBucket<T> {
 
     /** Reads the keys at one moment; the list is in their order. */
     public CompletableFuture<List<Versioned<T>>> snapshot(String... keys) {
-        ObjectNode document = Documents.JSON.createObjectNode();
+        ObjectNode document = DocumentCodec.JSON.createObjectNode();
         for (String key : keys) {
             document.withArray("keys").add(entry(key));
         }
@@ -53,7 +53,8 @@ public final class StrongBucket<T> {
                                 .withBody("application/json", document.toString().getBytes(UTF_8)))
                 .thenApply(response -> {
                     List<Versioned<T>> all = new ArrayList<>();
-                    for (Versioned<byte[]> one : Documents.entries(response.successful().body())) {
+                    for (Versioned<byte[]> one :
+                            DocumentCodec.entries(response.successful().body())) {
                         all.add(
                                 new Versioned<>(
                                         keys[all.size()],
@@ -97,7 +98,7 @@ public final class StrongBucket<T> {
                         conflicts < MOST_CONFLICTS
                                         && failure.getCause() instanceof CoterieException problem
                                         && problem.code().equals("precondition-failed")
-                                ? Nodes.pause(conflicts / 4)
+                                ? RequestDispatcher.pause(conflicts / 4)
                                         .thenCompose(paused -> update(key, change, conflicts + 1))
                                 : CompletableFuture.failedFuture(failure));
     }
@@ -135,7 +136,10 @@ public final class StrongBucket<T> {
     }
 
     ObjectNode entry(String key) {
-        return Documents.JSON.createObjectNode().put("bucket", name).put("key", Documents.key(key));
+        return DocumentCodec.JSON
+                .createObjectNode()
+                .put("bucket", name)
+                .put("key", DocumentCodec.key(key));
     }
 
     Codec<T> codec() {

@@ -14,7 +14,7 @@ public final class Transaction {
 
     private final Coterie client;
     private final String id = UUID.randomUUID().toString();
-    private final ObjectNode document = Documents.JSON.createObjectNode();
+    private final ObjectNode document = DocumentCodec.JSON.createObjectNode();
     private int commits;
 
     Transaction(Coterie client) {

@@ -34,7 +34,7 @@ public record Effects(List<LogState.Write> persist, Then then) {
      * @param notices the notifications for the log's user
      * @param events rare events to count, as constants of the protocol's own enum
      */
-    public record Then(List<Send> sends, List<Notice> notices, List<Enum<?>> events) {
+    public record Then(List<Send> sends, List<LogNotification> notices, List<Enum<?>> events) {
 
         /** Copies. */
         public Then {

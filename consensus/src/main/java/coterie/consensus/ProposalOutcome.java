@@ -1,7 +1,7 @@
 package coterie.consensus;
 
 /** The outcome of a proposal, as reported to the node that proposed it. */
-public sealed interface ProposalOutcome extends Notice {
+public sealed interface ProposalOutcome extends LogNotification {
 
     /** Which. */
     ProposalId id();

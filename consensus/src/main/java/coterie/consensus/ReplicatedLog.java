@@ -38,8 +38,8 @@ public interface ReplicatedLog {
     Effects propose(Entry entry, long timeoutNanos, long nowNanos);
 
     /**
-     * Makes sure that a {@link Notice.LeadershipConfirmed} with a time of {@code nowNanos} or later
-     * is told soon, as long as this node leads and reaches a majority.
+     * Makes sure that a {@link LogNotification.LeadershipConfirmed} with a time of {@code nowNanos}
+     * or later is told soon, as long as this node leads and reaches a majority.
      */
     Effects confirm(long nowNanos);
 

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param warning null unless the cheapest setting tolerates fewer failures than one in use
  */
 public record Advice(
-        Wish wish,
+        Goal wish,
         int samples,
         int samplesNeeded,
         List<Setting> settings,
@@ -39,7 +39,7 @@ public record Advice(
      *     afterMillis} after it
      * @param readsPercent the percentage of requests that are reads; it weights the two latencies
      */
-    public record Wish(int n, long afterMillis, double freshPercent, double readsPercent) {}
+    public record Goal(int n, long afterMillis, double freshPercent, double readsPercent) {}
 
     /**
      * The prediction for one pair of R and W.
@@ -63,8 +63,8 @@ public record Advice(
     public record Check(double predictedPercent, double sampledPercent, int samples) {}
 
     /** The same samples give the same advice. */
-    public static Advice of(Wish wish, List<Sample> all, List<Tolerance> inUse) {
-        List<Sample> samples =
+    public static Advice of(Goal wish, List<WriteSample> all, List<FaultTolerance> inUse) {
+        List<WriteSample> samples =
                 all.stream()
                         .filter(one -> one.stored().size() > 1 && one.read().size() > 1)
                         .toList();
@@ -79,11 +79,11 @@ public record Advice(
         String warning =
                 cheapest == null
                         ? null
-                        : new Tolerance(wish.n(), cheapest.r(), cheapest.w()).warning(inUse);
+                        : new FaultTolerance(wish.n(), cheapest.r(), cheapest.w()).warning(inUse);
         return new Advice(wish, samples.size(), MIN_SAMPLES, settings, cheapest, warning);
     }
 
-    private static List<Setting> settings(Wish wish, List<Sample> samples) {
+    private static List<Setting> settings(Goal wish, List<WriteSample> samples) {
         int n = wish.n();
         MeasuredTimes times = new MeasuredTimes(samples);
         List<Setting> settings = new ArrayList<>();
@@ -91,14 +91,16 @@ public record Advice(
             double readMillis = times.readMillis(r, P99);
             for (int w = 1; w <= n; w++) {
                 // All settings meet the same draws, so that no difference between them is chance.
-                double writeMillis = Wars.quantile(wars(times).writeMillis(n, w, DRAWS), P99);
+                double writeMillis = WarsModel.quantile(wars(times).writeMillis(n, w, DRAWS), P99);
                 double[] freshFrom = freshFrom(times, n, r, w);
                 settings.add(
                         new Setting(
                                 r,
                                 w,
                                 r + w > n,
-                                percent(Wars.staleShare(freshFrom, (double) wish.afterMillis())),
+                                percent(
+                                        WarsModel.staleShare(
+                                                freshFrom, (double) wish.afterMillis())),
                                 rounded(readMillis),
                                 rounded(writeMillis),
                                 check(samples, n, r, w)));
@@ -107,19 +109,19 @@ public record Advice(
         return settings;
     }
 
-    private static Wars wars(MeasuredTimes times) {
-        return new Wars(times, new SplittableRandom(1));
+    private static WarsModel wars(MeasuredTimes times) {
+        return new WarsModel(times, new SplittableRandom(1));
     }
 
     private static double[] freshFrom(MeasuredTimes times, int n, int r, int w) {
         return r + w > n
                 ? new double[] {0}
-                : wars(times).freshFrom(Wars.Model.ANY_REPLICAS, n, r, w, DRAWS);
+                : wars(times).freshFrom(WarsModel.Model.ANY_REPLICAS, n, r, w, DRAWS);
     }
 
     /** Model and truth come from the same writes, since others may have met another load. */
-    private static @Nullable Check check(List<Sample> samples, int n, int r, int w) {
-        List<Sample> alike =
+    private static @Nullable Check check(List<WriteSample> samples, int n, int r, int w) {
+        List<WriteSample> alike =
                 samples.stream()
                         .filter(one -> one.n() == n && one.w() == w && one.isWhole())
                         .toList();
@@ -127,19 +129,19 @@ public record Advice(
             return null;
         }
         return new Check(
-                percent(Wars.staleShare(freshFrom(new MeasuredTimes(alike), n, r, w), 0)),
+                percent(WarsModel.staleShare(freshFrom(new MeasuredTimes(alike), n, r, w), 0)),
                 percent(alike.stream().mapToDouble(one -> one.staleShare(r)).sum() / alike.size()),
                 alike.size());
     }
 
     /** Samples cannot rule out what happens less than once among as many writes. */
-    private static boolean isFreshEnough(Setting setting, Wish wish, int samples) {
+    private static boolean isFreshEnough(Setting setting, Goal wish, int samples) {
         return setting.overlaps()
                 || Math.max(setting.stalePercent(), PERCENT / samples) + wish.freshPercent()
                         <= PERCENT;
     }
 
-    private static double cost(Setting setting, Wish wish) {
+    private static double cost(Setting setting, Goal wish) {
         return wish.readsPercent() * setting.readP99Millis()
                 + (PERCENT - wish.readsPercent()) * setting.writeP99Millis();
     }

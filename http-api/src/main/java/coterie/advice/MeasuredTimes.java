@@ -7,18 +7,18 @@ import java.util.random.RandomGenerator;
  * The latencies of the WARS model, drawn from samples. Nodes have no common clock, so a one-way
  * latency is taken as half the round trip of a read.
  */
-final class MeasuredTimes implements Wars.Times {
+final class MeasuredTimes implements WarsModel.Times {
 
     private static final double MICROS_PER_MILLI = 1_000;
 
-    private final List<Sample> samples;
+    private final List<WriteSample> samples;
     private final double[] oneWay;
     private final double acknowledgement;
 
     /**
      * @param samples each with the times of at least two replicas
      */
-    MeasuredTimes(List<Sample> samples) {
+    MeasuredTimes(List<WriteSample> samples) {
         this.samples = samples;
         this.oneWay =
                 samples.stream()
@@ -26,7 +26,7 @@ final class MeasuredTimes implements Wars.Times {
                         .mapToDouble(micros -> micros / MICROS_PER_MILLI / 2)
                         .sorted()
                         .toArray();
-        this.acknowledgement = Wars.quantile(oneWay, 0.5);
+        this.acknowledgement = WarsModel.quantile(oneWay, 0.5);
     }
 
     /**
@@ -76,7 +76,7 @@ final class MeasuredTimes implements Wars.Times {
                         .sorted()
                         .toArray();
         // The slowest of k independent answers is below x as often as one is, to the power of k.
-        double others = r == 1 ? 0 : 2 * Wars.quantile(oneWay, Math.pow(share, 1.0 / (r - 1)));
-        return Math.max(Wars.quantile(own, share), others);
+        double others = r == 1 ? 0 : 2 * WarsModel.quantile(oneWay, Math.pow(share, 1.0 / (r - 1)));
+        return Math.max(WarsModel.quantile(own, share), others);
     }
 }

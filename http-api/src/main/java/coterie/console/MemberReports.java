@@ -9,8 +9,8 @@ import com.github.benmanes.caffeine.cache.AsyncLoadingCache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Expiry;
 import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.api.Reports;
-import coterie.replication.api.Reports.Report;
+import coterie.replication.api.ReportService;
+import coterie.replication.api.ReportService.Report;
 import coterie.replication.cluster.ClusterView;
 import coterie.ring.MemberState;
 import coterie.ring.NodeId;
@@ -47,9 +47,10 @@ public final class MemberReports {
                     .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
                     .build();
 
-    private final Reports reports;
+    private final ReportService reports;
     private final ClusterView cluster;
-    private final Map<String, AsyncLoadingCache<String, Written>> own = new ConcurrentHashMap<>();
+    private final Map<String, AsyncLoadingCache<String, CachedReport>> own =
+            new ConcurrentHashMap<>();
 
     /** A kind of report. Its name is part of the protocol between nodes. */
     public record Topic<T>(String name, Class<T> type, Map<String, Object> addedFields) {
@@ -75,7 +76,7 @@ public final class MemberReports {
      *
      * @param report null unless the state is {@code OK}
      */
-    public record Answer<T>(ReplicaState state, @Nullable T report) {
+    public record MemberResponse<T>(ReplicaState state, @Nullable T report) {
 
         /** As the API has it. */
         public String stateName() {
@@ -83,7 +84,7 @@ public final class MemberReports {
         }
     }
 
-    public MemberReports(Reports reports, ClusterView cluster) {
+    public MemberReports(ReportService reports, ClusterView cluster) {
         this.reports = reports;
         this.cluster = cluster;
         reports.answerBy(this::report);
@@ -96,26 +97,27 @@ public final class MemberReports {
                 Caffeine.newBuilder()
                         .executor(Runnable::run)
                         .expireAfter(
-                                Expiry.<String, Written>creating(
+                                Expiry.<String, CachedReport>creating(
                                         (_, written) -> written.reusedFor()))
                         .buildAsync((_, _) -> write(writer)));
     }
 
     /** Whatever the writer throws fails the report alone, and not the shard that asked for it. */
-    private static <T> CompletableFuture<Written> write(Supplier<CompletableFuture<T>> writer) {
+    private static <T> CompletableFuture<CachedReport> write(
+            Supplier<CompletableFuture<T>> writer) {
         long begun = System.nanoTime();
         return CompletableFuture.completedFuture(writer)
                 .thenCompose(Supplier::get)
                 .thenApply(report -> Report.of(JSON.valueToTree(report).toString()))
                 .exceptionally(_ -> Report.none(ReplicaState.FAILED))
-                .thenApply(report -> new Written(report, System.nanoTime() - begun));
+                .thenApply(report -> new CachedReport(report, System.nanoTime() - begun));
     }
 
     /**
      * A cached report. The longer it took to produce, the longer it is cached, so that no number of
      * viewers can keep a node busy.
      */
-    private record Written(Report report, long tookNanos) {
+    private record CachedReport(Report report, long tookNanos) {
         Duration reusedFor() {
             return Duration.ofNanos(
                     Math.clamp(REUSE_FACTOR * tookNanos, MIN_REUSE.toNanos(), MAX_REUSE.toNanos()));
@@ -123,11 +125,11 @@ public final class MemberReports {
     }
 
     private void report(String topic, Consumer<Report> listener) {
-        AsyncLoadingCache<String, Written> cache = own.get(topic);
+        AsyncLoadingCache<String, CachedReport> cache = own.get(topic);
         if (cache == null) {
             listener.accept(Report.none(ReplicaState.FAILED));
         } else {
-            var _ = cache.get(topic).thenApply(Written::report).thenAccept(listener);
+            var _ = cache.get(topic).thenApply(CachedReport::report).thenAccept(listener);
         }
     }
 
@@ -137,7 +139,7 @@ public final class MemberReports {
      * @param listener is called on a shard's loop, and has the answers read by whoever has the time
      */
     public <T> void gather(
-            Topic<T> topic, Consumer<Supplier<SortedMap<NodeId, Answer<T>>>> listener) {
+            Topic<T> topic, Consumer<Supplier<SortedMap<NodeId, MemberResponse<T>>>> listener) {
         Set<NodeId> members = new HashSet<>(Set.of(cluster.self()));
         cluster.agreed()
                 .membership()
@@ -163,20 +165,20 @@ public final class MemberReports {
         }
     }
 
-    private static <T> SortedMap<NodeId, Answer<T>> read(
+    private static <T> SortedMap<NodeId, MemberResponse<T>> read(
             Topic<T> topic, Map<NodeId, Report> heard) {
-        SortedMap<NodeId, Answer<T>> answers = new TreeMap<>();
+        SortedMap<NodeId, MemberResponse<T>> answers = new TreeMap<>();
         heard.forEach((member, report) -> answers.put(member, read(topic, report)));
         return answers;
     }
 
-    private static <T> Answer<T> read(Topic<T> topic, Report report) {
+    private static <T> MemberResponse<T> read(Topic<T> topic, Report report) {
         try {
-            return new Answer<>(
+            return new MemberResponse<>(
                     report.state(),
                     report.state() == ReplicaState.OK ? topic.read(report.text()) : null);
         } catch (JsonProcessingException _) {
-            return new Answer<>(ReplicaState.FAILED, null);
+            return new MemberResponse<>(ReplicaState.FAILED, null);
         }
     }
 }

@@ -1,19 +1,19 @@
 package coterie.http;
 
-import coterie.advice.Sample;
+import coterie.advice.WriteSample;
 import coterie.http.admin.BackupSource;
 import coterie.http.admin.MemberAddresses;
 import coterie.http.admin.NodeStatus;
 import coterie.http.admin.RepairStatus;
 import coterie.http.edge.AccessPolicy;
 import coterie.http.edge.ClientLimits;
-import coterie.http.edge.Gate;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpEdge;
+import coterie.http.edge.ReadinessGate;
 import coterie.http.keys.RequestHeaders;
 import coterie.http.keys.StrongHeaders;
 import coterie.replication.api.KeyValueStore;
-import coterie.replication.api.Reports;
+import coterie.replication.api.ReportService;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.cluster.ClusterChanges;
 import coterie.replication.cluster.ClusterView;
@@ -63,9 +63,9 @@ public final class HttpApi {
             NodeStatus status,
             RepairStatus repair,
             BackupSource backups,
-            Reports reports,
-            Supplier<List<Sample>> samples,
-            Gate gate,
+            ReportService reports,
+            Supplier<List<WriteSample>> samples,
+            ReadinessGate gate,
             PrometheusMeterRegistry registry,
             int maxValueBytes,
             ClientLimits limits,

@@ -13,8 +13,8 @@ import static coterie.http.edge.ApiOperation.STRONG_DELETE;
 import static coterie.http.edge.ApiOperation.STRONG_GET;
 import static coterie.http.edge.ApiOperation.STRONG_PUT;
 import static coterie.http.edge.ApiOperation.TRANSACTION;
-import static coterie.http.edge.Routes.Served.on;
-import static coterie.http.edge.Routes.Served.reads;
+import static coterie.http.edge.RouterBuilder.Served.on;
+import static coterie.http.edge.RouterBuilder.Served.reads;
 import static io.vertx.core.http.HttpMethod.DELETE;
 import static io.vertx.core.http.HttpMethod.GET;
 import static io.vertx.core.http.HttpMethod.PATCH;
@@ -27,21 +27,21 @@ import coterie.http.admin.BucketRoutes;
 import coterie.http.admin.ChangeProgress;
 import coterie.http.admin.ClusterRoutes;
 import coterie.http.admin.ConsoleRoutes;
+import coterie.http.admin.LocalReports;
 import coterie.http.admin.MemberRoutes;
+import coterie.http.admin.MetadataProposer;
 import coterie.http.admin.NodeRoutes;
-import coterie.http.admin.OwnReports;
-import coterie.http.admin.Proposals;
 import coterie.http.admin.RepairRoutes;
 import coterie.http.admin.ReportRoutes;
 import coterie.http.admin.StrongGauges;
 import coterie.http.admin.TokenRoutes;
 import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.ApiOperation;
-import coterie.http.edge.Gate;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Problem;
+import coterie.http.edge.ReadinessGate;
 import coterie.http.edge.RequestMeter;
-import coterie.http.edge.Routes;
+import coterie.http.edge.RouterBuilder;
 import coterie.http.keys.ContentReader;
 import coterie.http.keys.KeyRoutes;
 import coterie.http.keys.ListRoute;
@@ -50,7 +50,7 @@ import coterie.http.keys.StrongAdmission;
 import coterie.http.keys.StrongRoutes;
 import coterie.http.keys.TransactionRoutes;
 import coterie.replication.api.StrongRequest;
-import coterie.replication.lock.GivenTokens;
+import coterie.replication.lock.FencingTokenValidator;
 import coterie.replication.vertx.LockLoop;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -69,19 +69,19 @@ final class RouteTable {
     private final Vertx vertx;
     private final HttpApi.Parts parts;
     private final RequestMeter meter;
-    private final Routes routes;
+    private final RouterBuilder routes;
     private final AdmissionControl admission;
     private final ListRoute list;
-    private final Proposals proposals;
+    private final MetadataProposer proposals;
 
-    RouteTable(Vertx vertx, HttpApi.Parts parts, RequestMeter meter, Routes routes) {
+    RouteTable(Vertx vertx, HttpApi.Parts parts, RequestMeter meter, RouterBuilder routes) {
         this.vertx = vertx;
         this.parts = parts;
         this.meter = meter;
         this.routes = routes;
         this.admission = new AdmissionControl(meter);
         this.list = new ListRoute(parts.store(), parts.cluster(), parts.limits().listingKeys());
-        this.proposals = new Proposals(parts.cluster(), parts.changes());
+        this.proposals = new MetadataProposer(parts.cluster(), parts.changes());
     }
 
     void register() {
@@ -110,7 +110,8 @@ final class RouteTable {
 
     private void strongKeys() {
         int valueBytes = Math.min(parts.maxValueBytes(), StrongRequest.MAX_VALUE_BYTES);
-        StrongAdmission fenced = new StrongAdmission(admission, new GivenTokens(parts.strong()));
+        StrongAdmission fenced =
+                new StrongAdmission(admission, new FencingTokenValidator(parts.strong()));
         StrongRoutes strong =
                 new StrongRoutes(
                         parts.strong(), list, meter, fenced, new ContentReader(valueBytes));
@@ -213,7 +214,7 @@ final class RouteTable {
 
     private void console(RepairRoutes repair) {
         MemberReports members = new MemberReports(parts.reports(), parts.cluster());
-        new OwnReports(
+        new LocalReports(
                         vertx,
                         parts.cluster(),
                         parts.status(),
@@ -237,8 +238,8 @@ final class RouteTable {
         routes.at("/console/{id}", reads(OTHER, ConsoleRoutes::file));
     }
 
-    private Routes.Endpoint whileOpen(Routes.Endpoint endpoint) {
-        Gate gate = parts.gate();
+    private RouterBuilder.Endpoint whileOpen(RouterBuilder.Endpoint endpoint) {
+        ReadinessGate gate = parts.gate();
         return (exchange, target) -> {
             String closed = gate.closedBecause();
             if (closed == null) {
@@ -253,7 +254,7 @@ final class RouteTable {
     }
 
     /** An endpoint that knows no query parameters. */
-    private static Routes.Endpoint bare(Consumer<HttpExchange> endpoint) {
+    private static RouterBuilder.Endpoint bare(Consumer<HttpExchange> endpoint) {
         return (exchange, target) -> {
             target.parameters(Set.of());
             endpoint.accept(exchange);

@@ -1,6 +1,6 @@
 package coterie.security;
 
-import coterie.replication.vertx.PeerGuard;
+import coterie.replication.vertx.PeerAuthenticator;
 import coterie.ring.NodeId;
 import io.vertx.core.http.ClientAuth;
 import io.vertx.core.net.KeyCertOptions;
@@ -67,10 +67,10 @@ public record Certificates(
      */
     public static Certificates read(Source source, NodeId node) throws IOException {
         List<X509Certificate> chain = Pem.chain(Pem.certificates(source.cert()));
-        if (!PeerGuard.names(chain.getFirst(), node)) {
+        if (!PeerAuthenticator.names(chain.getFirst(), node)) {
             throw new IOException(
                     "it names "
-                            + PeerGuard.namesOf(chain.getFirst())
+                            + PeerAuthenticator.namesOf(chain.getFirst())
                             + ", but must have %1$s, %1$s.DOMAIN or *.DOMAIN".formatted(node)
                             + " as its CN or as a DNS name");
         }
@@ -137,8 +137,8 @@ public record Certificates(
     }
 
     /** For connections between nodes. */
-    public PeerGuard.Tls forPeers() throws SSLException {
-        return PeerGuard.Tls.of(keys, peers, protocols);
+    public PeerAuthenticator.Tls forPeers() throws SSLException {
+        return PeerAuthenticator.Tls.of(keys, peers, protocols);
     }
 
     /** For the clients' port. A client without a certificate may still bring a token. */

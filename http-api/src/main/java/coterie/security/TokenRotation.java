@@ -1,6 +1,6 @@
 package coterie.security;
 
-import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.agreed.Credential;
 import java.util.Comparator;
 import java.util.List;
@@ -31,7 +31,7 @@ public final class TokenRotation {
     }
 
     /** The credentials of a holder, or the one stored under this name, oldest first. */
-    public static List<Credential> of(String name, AgreedState state) {
+    public static List<Credential> of(String name, ClusterMetadata state) {
         return state.credentials().values().stream()
                 .filter(one -> one.name().equals(name) || asHolder(one).name().equals(name))
                 .sorted(Comparator.comparingInt(TokenRotation::generation))

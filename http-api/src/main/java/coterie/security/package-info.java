@@ -1,6 +1,6 @@
 /**
- * TLS certificates and access tokens: {@code Certificates}, {@code CertificateRenewal} and {@code
- * Tokens}. This package does not depend on routes or settings.
+ * TLS certificates and access tokens: {@code Certificates}, {@code CertificateReloader} and {@code
+ * AccessTokens}. This package does not depend on routes or settings.
  */
 @NullMarked
 package coterie.security;

@@ -1,6 +1,6 @@
 package coterie.telemetry;
 
-import coterie.replication.api.Trace;
+import coterie.replication.api.RequestTrace;
 import coterie.ring.NodeId;
 import io.opentelemetry.api.trace.Span;
 import io.opentelemetry.api.trace.SpanKind;
@@ -94,10 +94,10 @@ public final class Spans implements AutoCloseable {
             span.setAttribute("db.collection.name", bucket);
         }
 
-        public void end(String method, int status, List<Trace.Step> steps) {
+        public void end(String method, int status, List<RequestTrace.Step> steps) {
             Instant now = Instant.now();
             Map<NodeId, Span> handed = new HashMap<>();
-            for (Trace.Step step : steps) {
+            for (RequestTrace.Step step : steps) {
                 Instant at = firstStep.plusNanos(step.atNanos());
                 Span child =
                         tracer.spanBuilder(step.what())
@@ -112,7 +112,10 @@ public final class Spans implements AutoCloseable {
                                 .setAttribute("coterie.answer", step.answer())
                                 .setStartTimestamp(at)
                                 .startSpan();
-                child.end(step.answer().equals(Trace.PENDING) ? now : at.plusNanos(step.nanos()));
+                child.end(
+                        step.answer().equals(RequestTrace.PENDING)
+                                ? now
+                                : at.plusNanos(step.nanos()));
                 if (step.from().equals(self) && !step.to().equals(self)) {
                     handed.put(step.to(), child);
                 }

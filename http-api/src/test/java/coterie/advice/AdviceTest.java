@@ -20,17 +20,17 @@ class AdviceTest {
      * The coordinator stores in 1 ms, and the others are heard after 3 and 21 ms. One way takes 1
      * ms, so they have the write after 2 and 20 ms.
      */
-    private static Sample sample(int w, int fresh) {
-        return new Sample(
+    private static WriteSample sample(int w, int fresh) {
+        return new WriteSample(
                 3, w, List.of(1_000L, 3_000L, 21_000L), List.of(100L, 2_000L, 2_000L), fresh);
     }
 
     private static Advice advice(
             long afterMillis, double freshPercent, double readsPercent, int samples) {
         return Advice.of(
-                new Advice.Wish(3, afterMillis, freshPercent, readsPercent),
+                new Advice.Goal(3, afterMillis, freshPercent, readsPercent),
                 Collections.nCopies(samples, sample(1, 1)),
-                List.of(new Tolerance(3, 2, 2)));
+                List.of(new FaultTolerance(3, 2, 2)));
     }
 
     private static Advice.Setting setting(Advice advice, int r, int w) {
@@ -97,12 +97,12 @@ class AdviceTest {
 
     @Test
     void aSettingIsComparedWithEverySettingInUse() {
-        Tolerance majority = new Tolerance(3, 2, 2);
+        FaultTolerance majority = new FaultTolerance(3, 2, 2);
 
         assertThat(majority.warning(List.of(majority))).isNull();
-        assertThat(majority.warning(List.of(majority, new Tolerance(3, 1, 2))))
+        assertThat(majority.warning(List.of(majority, new FaultTolerance(3, 1, 2))))
                 .endsWith("N=3 R=1 W=2: reads can fail with 2 replicas down");
-        assertThat(majority.warning(List.of(new Tolerance(5, 3, 3))))
+        assertThat(majority.warning(List.of(new FaultTolerance(5, 3, 3))))
                 .contains("N=5", "reads", "writes", "2 disks");
     }
 
@@ -137,13 +137,14 @@ class AdviceTest {
                     SplittableRandom random = new SplittableRandom(seed);
                     Supplier<List<Long>> times =
                             () -> random.longs(random.nextInt(2, 4), 1, 20_000).boxed().toList();
-                    List<Sample> samples =
-                            Stream.generate(() -> new Sample(3, 1, times.get(), times.get(), 1))
+                    List<WriteSample> samples =
+                            Stream.generate(() ->
+                                            new WriteSample(3, 1, times.get(), times.get(), 1))
                                     .limit(100)
                                     .toList();
                     int n = random.nextInt(1, 6);
-                    Advice now = Advice.of(new Advice.Wish(n, 0, 99, 50), samples, List.of());
-                    Advice later = Advice.of(new Advice.Wish(n, 3, 99, 50), samples, List.of());
+                    Advice now = Advice.of(new Advice.Goal(n, 0, 99, 50), samples, List.of());
+                    Advice later = Advice.of(new Advice.Goal(n, 3, 99, 50), samples, List.of());
 
                     assertThat(now.settings()).hasSize(n * n);
                     for (Advice.Setting one : now.settings()) {

@@ -1,16 +1,16 @@
 package coterie.http;
 
-import coterie.advice.Sample;
+import coterie.advice.WriteSample;
 import coterie.http.admin.BackupSource;
 import coterie.http.admin.MemberAddresses;
 import coterie.http.admin.NodeStatus;
 import coterie.http.edge.AccessPolicy;
 import coterie.http.edge.ClientLimits;
-import coterie.http.edge.Gate;
 import coterie.http.edge.HttpEdge;
+import coterie.http.edge.ReadinessGate;
 import coterie.replication.api.Failure;
 import coterie.replication.api.ListRequest;
-import coterie.replication.api.Reports;
+import coterie.replication.api.ReportService;
 import coterie.replication.api.StrongKeys;
 import coterie.ring.ClusterId;
 import coterie.ring.Member;
@@ -48,12 +48,12 @@ public final class ApiServer implements AutoCloseable {
 
     public static final int SAMPLES = 60;
 
-    private static final Sample SAMPLE =
-            new Sample(3, 2, List.of(900L, 2_000L, 9_000L), List.of(50L, 400L, 500L), 2);
+    private static final WriteSample SAMPLE =
+            new WriteSample(3, 2, List.of(900L, 2_000L, 9_000L), List.of(50L, 400L, 500L), 2);
 
     public final FakeStore store;
     public final FakeRepair repair = new FakeRepair();
-    public final Gate gate = new Gate("starting");
+    public final ReadinessGate gate = new ReadinessGate("starting");
     public final PrometheusMeterRegistry registry =
             new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     public final LongAdder bytesRead = new LongAdder();
@@ -253,7 +253,7 @@ public final class ApiServer implements AutoCloseable {
     }
 
     /** Each member says what this node says, but n3 is out of reach. */
-    private static final class OwnReportsForAll implements Reports {
+    private static final class OwnReportsForAll implements ReportService {
         private volatile Reporter reporter = (_, _) -> {};
 
         @Override

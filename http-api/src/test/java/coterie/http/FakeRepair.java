@@ -4,7 +4,7 @@ import coterie.http.admin.RepairStatus;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.ring.NodeId;
 import coterie.storage.HintCount;
-import coterie.storage.Owed;
+import coterie.storage.PendingRepair;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -19,7 +19,7 @@ public final class FakeRepair implements RepairStatus {
     public volatile List<HintCount> hints = List.of();
     volatile AntiEntropyStatus round = new AntiEntropyStatus(6, false, 2, 2, 3, 1);
     public volatile Comparisons comparisons = new Comparisons(List.of(), 0, 0);
-    public final SortedSet<Owed> owed = new TreeSet<>();
+    public final SortedSet<PendingRepair> owed = new TreeSet<>();
 
     public void hint(String target, long hints, long bytes, long ageMillis) {
         this.hints =
@@ -32,7 +32,7 @@ public final class FakeRepair implements RepairStatus {
     }
 
     @Override
-    public SortedSet<Owed> owed() {
+    public SortedSet<PendingRepair> owed() {
         return owed;
     }
 

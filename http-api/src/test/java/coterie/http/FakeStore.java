@@ -1,20 +1,20 @@
 package coterie.http;
 
-import coterie.replication.agreed.AgreedState;
-import coterie.replication.agreed.Applied;
+import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.agreed.Command;
-import coterie.replication.api.Evidence;
+import coterie.replication.agreed.CommandResult;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.KeyValueStore;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.PutRequest;
+import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.cluster.AgreementView;
 import coterie.replication.cluster.ClusterChanges;
 import coterie.replication.cluster.ClusterView;
-import coterie.replication.cluster.Decision;
+import coterie.replication.cluster.MetadataLogView;
+import coterie.replication.cluster.ProposalResult;
 import coterie.replication.message.TransferStatus;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
@@ -26,7 +26,7 @@ import coterie.ring.Topology;
 import coterie.storage.Change;
 import coterie.storage.CoordinatedWrite;
 import coterie.storage.DotSource;
-import coterie.storage.Held;
+import coterie.storage.RecordLookup;
 import coterie.storage.SiblingLimits;
 import coterie.storage.StoredRecord;
 import coterie.storage.version.Siblings;
@@ -58,7 +58,7 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
     public @Nullable WriteOutcome nextWrite;
     public @Nullable ListOutcome nextList;
     public @Nullable NodeId standInForSecond;
-    public @Nullable Decision nextDecision;
+    public @Nullable ProposalResult nextDecision;
     public volatile @Nullable TransferStatus nextProgress;
     public boolean silent;
 
@@ -71,19 +71,19 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
     /** How long a write takes its caller. */
     public volatile long writeNanos;
 
-    private AgreedState agreed;
-    private @Nullable AgreedState ahead;
+    private ClusterMetadata agreed;
+    private @Nullable ClusterMetadata ahead;
 
     public FakeStore(int members) {
         List<Member> all = new ArrayList<>();
         for (int i = 1; i <= members; i++) {
             all.add(Member.of(new NodeId("n" + i)));
         }
-        this.agreed = AgreedState.initial(Ring.initial(all, 8));
+        this.agreed = ClusterMetadata.initial(Ring.initial(all, 8));
     }
 
-    private Evidence evidence(int required) {
-        return new Evidence(List.of(Target.primary(N1), second()), required, N1, Epoch.FIRST);
+    private QuorumReceipt evidence(int required) {
+        return new QuorumReceipt(List.of(Target.primary(N1), second()), required, N1, Epoch.FIRST);
     }
 
     private Target second() {
@@ -136,7 +136,8 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
     private WriteOutcome write(PutRequest request) {
         Value value = request.value();
         StoredRecord record = records.get(request.key());
-        Held held = record == null ? Held.Missing.MISSING : new Held.Found(record);
+        RecordLookup held =
+                record == null ? RecordLookup.Missing.MISSING : new RecordLookup.Found(record);
         CoordinatedWrite write =
                 new CoordinatedWrite(
                         request.seen(),
@@ -149,7 +150,7 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
                 records.put(request.key(), store.record());
                 yield new WriteOutcome.Written(store.answer(), evidence(2));
             }
-            case Change.Refuse reject -> new WriteOutcome.Refused(reject);
+            case Change.WriteRejection reject -> new WriteOutcome.Refused(reject);
             case Change.Keep _, Change.Remove _, Change.Differs _, Change.Dropped _ ->
                     throw new IllegalStateException("a write always stores");
         };
@@ -160,7 +161,7 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
         ReadOutcome outcome =
                 new ReadOutcome.Read(
                         siblings(key),
-                        new Evidence(List.of(Target.primary(member)), 1, N1, Epoch.FIRST));
+                        new QuorumReceipt(List.of(Target.primary(member)), 1, N1, Epoch.FIRST));
         elsewhere(() -> listener.accept(outcome));
     }
 
@@ -202,15 +203,15 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
     }
 
     @Override
-    public synchronized AgreedState agreed() {
+    public synchronized ClusterMetadata agreed() {
         return agreed;
     }
 
     @Override
     public synchronized void propose(
-            Command command, long timeoutNanos, Consumer<Decision> listener) {
-        Decision next = nextDecision;
-        Decision decision = next == null ? decide(command) : next;
+            Command command, long timeoutNanos, Consumer<ProposalResult> listener) {
+        ProposalResult next = nextDecision;
+        ProposalResult decision = next == null ? decide(command) : next;
         elsewhere(() -> listener.accept(decision));
     }
 
@@ -220,13 +221,13 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
     }
 
     /** As a cluster of which every member answers would. */
-    private Decision decide(Command command) {
-        Applied applied = (ahead == null ? agreed : ahead).apply(command);
+    private ProposalResult decide(Command command) {
+        CommandResult applied = (ahead == null ? agreed : ahead).apply(command);
         agreed = applied.state();
         ahead = null;
         return applied.rejected() == null
-                ? new Decision.Agreed(agreed)
-                : new Decision.Rejected(applied.rejected());
+                ? new ProposalResult.Agreed(agreed)
+                : new ProposalResult.Rejected(applied.rejected());
     }
 
     /** From now on this node is behind: the cluster agrees on this, and it does not hear of it. */
@@ -240,8 +241,9 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
     }
 
     @Override
-    public AgreementView metadataLog() {
-        return new AgreementView(new NodeId("n2"), List.of(N1, new NodeId("n2"), new NodeId("n3")));
+    public MetadataLogView metadataLog() {
+        return new MetadataLogView(
+                new NodeId("n2"), List.of(N1, new NodeId("n2"), new NodeId("n3")));
     }
 
     @Override

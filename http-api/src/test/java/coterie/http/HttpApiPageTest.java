@@ -7,8 +7,8 @@ import coterie.http.admin.MemberRoutes;
 import coterie.http.edge.HttpEdge;
 import coterie.http.edge.ProblemCode;
 import coterie.http.keys.ContextTokens;
-import coterie.manual.Page;
-import coterie.replication.agreed.AgreedState;
+import coterie.manual.ManualPage;
+import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.ListRequest;
 import coterie.ring.Key;
@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 /** {@code docs/http-api.md} and {@code openapi.json} name what the code has, and nothing else. */
 class HttpApiPageTest {
 
-    private static final Page PAGE = Page.named("http-api");
+    private static final ManualPage PAGE = ManualPage.named("http-api");
 
     /** Where the code names a header, or gives an answer one. */
     private static final Pattern HEADER =
@@ -67,8 +67,8 @@ class HttpApiPageTest {
     private static Set<String> routesOfPage(String heading) {
         Set<String> routes = new TreeSet<>();
         for (List<String> row : PAGE.rows(heading)) {
-            for (String method : Page.code(row.get(0))) {
-                Page.code(row.get(1)).forEach(path -> routes.add(method + " " + path));
+            for (String method : ManualPage.code(row.get(0))) {
+                ManualPage.code(row.get(1)).forEach(path -> routes.add(method + " " + path));
             }
         }
         return routes;
@@ -118,7 +118,8 @@ class HttpApiPageTest {
         for (String heading : List.of("## Request headers", "## Response headers")) {
             PAGE.rows(heading)
                     .forEach(row ->
-                            Page.code(row.getFirst()).forEach(name -> ofPage.add(lowerCase(name))));
+                            ManualPage.code(row.getFirst())
+                                    .forEach(name -> ofPage.add(lowerCase(name))));
         }
         assertThat(ofPage).isEqualTo(ofCode);
     }
@@ -136,7 +137,9 @@ class HttpApiPageTest {
         assertThat(
                         PAGE.rows("## Problems").stream()
                                 .map(row ->
-                                        String.join(" ", Page.code(row.get(0) + " " + row.get(1))))
+                                        String.join(
+                                                " ",
+                                                ManualPage.code(row.get(0) + " " + row.get(1))))
                                 .toList())
                 .containsExactlyInAnyOrderElementsOf(ofCode);
     }
@@ -145,7 +148,7 @@ class HttpApiPageTest {
     void thePageSaysHowEachReplicaMayStand() {
         assertThat(
                         PAGE.rows("## Quorum failures").stream()
-                                .flatMap(row -> Page.code(row.getFirst()).stream())
+                                .flatMap(row -> ManualPage.code(row.getFirst()).stream())
                                 .toList())
                 .containsExactlyInAnyOrderElementsOf(
                         Arrays.stream(ReplicaState.values())
@@ -165,7 +168,7 @@ class HttpApiPageTest {
                         "bucket properties", BucketRoutes.MAX_BODY_BYTES,
                         "member change", MemberRoutes.MAX_BODY_BYTES,
                         "keys per page", ListRequest.MAX_LIMIT,
-                        "buckets with properties", AgreedState.MAX_BUCKETS);
+                        "buckets with properties", ClusterMetadata.MAX_BUCKETS);
         List<String> rows =
                 PAGE.rows("## Limits").stream().map(row -> row.get(0) + ": " + row.get(1)).toList();
         limits.forEach((name, limit) ->
@@ -181,7 +184,7 @@ class HttpApiPageTest {
                 .forEach(responses -> responses.fieldNames().forEachRemaining(described::add));
         described.removeIf(status -> !status.matches("[123].*"));
         Set<String> ofPage = new TreeSet<>();
-        PAGE.rows("## Statuses").forEach(row -> ofPage.addAll(Page.code(row.getFirst())));
+        PAGE.rows("## Statuses").forEach(row -> ofPage.addAll(ManualPage.code(row.getFirst())));
         assertThat(ofPage).isEqualTo(described);
     }
 }

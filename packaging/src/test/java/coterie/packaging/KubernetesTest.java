@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import coterie.cli.Main;
 import coterie.config.Configuration;
-import coterie.config.Identity;
+import coterie.config.NodeIdentity;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
@@ -117,7 +117,7 @@ class KubernetesTest {
     }
 
     /** As which node the pod starts, by the rules of {@code serve}. */
-    private Identity started(Shell pod) throws Exception {
+    private NodeIdentity started(Shell pod) throws Exception {
         SettingSources sources =
                 new SettingSources()
                         .file(directory.resolve("coterie.yaml"))
@@ -141,7 +141,7 @@ class KubernetesTest {
 
     @Test
     void aFirstPodFoundsUntilItIsToldNotTo() throws Exception {
-        Identity initialMember = started(pod("coterie-0"));
+        NodeIdentity initialMember = started(pod("coterie-0"));
         assertThat(initialMember.cluster())
                 .hasSize(3)
                 .containsEntry(initialMember.id(), initialMember.advertisePeer());
@@ -157,7 +157,7 @@ class KubernetesTest {
 
     @Test
     void aLaterPodJoinsUnderAnIdThatStaysWithItsVolume() throws Exception {
-        Identity first = started(pod("coterie-3"));
+        NodeIdentity first = started(pod("coterie-3"));
         assertThat(first.join()).isNotNull();
         store(first.id().value());
         assertThat(started(pod("coterie-3").with("POD_UID", "bb-2")).id().value())
@@ -174,7 +174,7 @@ class KubernetesTest {
                 {"id":"%2$s","http":"%1$s.%3$s:8101","peer":"%1$s.%3$s:9101","zone":"default"}]}
                 """
                         .formatted(name, id, "coterie-peers.ns.svc");
-        Identity node =
+        NodeIdentity node =
                 started(
                         pod(name)
                                 .with("FOUNDING", false)

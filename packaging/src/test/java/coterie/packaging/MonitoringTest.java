@@ -7,8 +7,8 @@ import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import coterie.client.Coterie;
 import coterie.client.Request;
 import coterie.config.Settings;
+import coterie.server.HostContext;
 import coterie.server.LocalCluster;
-import coterie.server.ProcessShare;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,7 +39,7 @@ class MonitoringTest {
                         0,
                         directory,
                         Settings.defaults(),
-                        new ProcessShare(
+                        new HostContext(
                                 1,
                                 "test",
                                 broken -> {

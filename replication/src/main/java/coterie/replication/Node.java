@@ -1,6 +1,6 @@
 package coterie.replication;
 
-import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.agreed.Command;
 import coterie.replication.api.Failure;
 import coterie.replication.api.GetRequest;
@@ -10,7 +10,7 @@ import coterie.replication.api.ListRequest;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.RegisterOutcome;
-import coterie.replication.api.Reports;
+import coterie.replication.api.ReportService;
 import coterie.replication.api.SnapshotOutcome;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.api.StrongOutcome;
@@ -19,36 +19,36 @@ import coterie.replication.api.StrongStatus;
 import coterie.replication.api.TransactionOutcome;
 import coterie.replication.api.TransactionRequest;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.cluster.Agreement;
-import coterie.replication.cluster.AgreementView;
 import coterie.replication.cluster.ClusterChanges;
 import coterie.replication.cluster.ClusterView;
-import coterie.replication.cluster.Decision;
 import coterie.replication.cluster.DiskRegistry;
-import coterie.replication.cluster.RingDuties;
+import coterie.replication.cluster.MetadataLog;
+import coterie.replication.cluster.MetadataLogView;
+import coterie.replication.cluster.ProposalResult;
+import coterie.replication.cluster.RingController;
 import coterie.replication.hint.HintAges;
-import coterie.replication.message.Consensus;
+import coterie.replication.message.ConsensusMessage;
 import coterie.replication.message.Gossip;
 import coterie.replication.message.LeaseGrant;
 import coterie.replication.message.Message;
-import coterie.replication.message.Position;
-import coterie.replication.message.Remember;
-import coterie.replication.message.Remembered;
-import coterie.replication.message.Reply;
-import coterie.replication.message.Request;
+import coterie.replication.message.PeerReply;
+import coterie.replication.message.PeerRequest;
+import coterie.replication.message.PositionReport;
 import coterie.replication.message.RingReport;
 import coterie.replication.message.TransferStatus;
+import coterie.replication.message.WitnessReply;
+import coterie.replication.message.WitnessRequest;
 import coterie.replication.repair.AntiEntropyStatus;
-import coterie.replication.repair.PeerExchange;
+import coterie.replication.repair.PeerRepairStatus;
 import coterie.replication.repair.ScrubStatus;
-import coterie.replication.rollback.Memory;
 import coterie.replication.rollback.RollbackGuard;
+import coterie.replication.rollback.RollbackInputs;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.replication.shard.Environment;
-import coterie.replication.shard.HeldRecords;
 import coterie.replication.shard.NodePort;
 import coterie.replication.shard.NodeSettings;
 import coterie.replication.shard.PeerListener;
+import coterie.replication.shard.RecordMemoryUsage;
 import coterie.replication.shard.Rings;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.shard.ShardParts;
@@ -85,23 +85,23 @@ public final class Node
     private final NodeId self;
     private final Partitioner partitioner;
     private final NodeSettings settings;
-    private final List<HeldRecords> heldRecords;
+    private final List<RecordMemoryUsage> heldRecords;
     private final ShardMap shardMap;
     private final List<Shard> shards;
     private final Shard first;
-    private final Rounds rounds;
+    private final AntiEntropyTimer rounds;
     private final HintAges hintAges = new HintAges();
-    private final OwnDisk disk;
+    private final LocalDiskId disk;
     private final Reachability reachability;
-    private final @Nullable Agreement metadataLog;
-    private final @Nullable RingDuties duties;
+    private final @Nullable MetadataLog metadataLog;
+    private final @Nullable RingController duties;
     private final @Nullable RollbackGuard guard;
     private volatile View view;
     private volatile Epoch adopted;
 
     /** The cluster metadata, and the topology that requests derive from it. */
-    private record View(AgreedState agreed, Topology topology) {
-        static View of(AgreedState agreed) {
+    private record View(ClusterMetadata agreed, Topology topology) {
+        static View of(ClusterMetadata agreed) {
             return new View(agreed, agreed.membership().topology());
         }
     }
@@ -113,7 +113,8 @@ public final class Node
      * @param agreed what the cluster has agreed on
      * @param parts one for each storage shard, in the shards' order
      */
-    public Node(NodeId self, AgreedState agreed, NodeSettings settings, List<ShardParts> parts) {
+    public Node(
+            NodeId self, ClusterMetadata agreed, NodeSettings settings, List<ShardParts> parts) {
         this(self, agreed, settings, parts, null, null);
     }
 
@@ -128,40 +129,42 @@ public final class Node
      */
     public Node(
             NodeId self,
-            AgreedState agreed,
+            ClusterMetadata agreed,
             NodeSettings settings,
             List<ShardParts> parts,
-            @Nullable Agreement metadataLog,
-            @Nullable Memory memory) {
+            @Nullable MetadataLog metadataLog,
+            @Nullable RollbackInputs memory) {
         this.self = self;
         this.view = View.of(agreed);
         this.adopted = agreed.membership().epoch();
         this.partitioner = agreed.membership().ring().partitioner();
         this.settings = settings;
-        this.heldRecords = HeldRecords.ofShards(parts.size(), settings.heldBytes());
+        this.heldRecords = RecordMemoryUsage.ofShards(parts.size(), settings.heldBytes());
         this.shardMap = new ShardMap(parts.size());
         this.shards = new ArrayList<>(parts.size());
         for (ShardParts part : parts) {
             shards.add(shard(part, agreed, shards.size()));
         }
         this.first = shards.getFirst();
-        this.rounds = new Rounds(first.context(), round -> toAll(shard -> shard.startRound(round)));
+        this.rounds =
+                new AntiEntropyTimer(
+                        first.context(), round -> toAll(shard -> shard.startRound(round)));
         this.metadataLog = metadataLog;
-        this.disk = new OwnDisk(shards);
+        this.disk = new LocalDiskId(shards);
         this.reachability = new Reachability(this, first);
         Environment environment = first.context().environment();
-        OwnShards own = new OwnShards(this, shards, disk, metadataLog);
+        ShardGroup own = new ShardGroup(this, shards, disk, metadataLog);
         this.duties =
                 metadataLog == null
                         ? null
-                        : new RingDuties(self, metadataLog, own, environment, settings.ring());
+                        : new RingController(self, metadataLog, own, environment, settings.ring());
         this.guard =
                 memory == null
                         ? null
                         : new RollbackGuard(memory, environment, own, () -> topology().epoch());
     }
 
-    private Shard shard(ShardParts part, AgreedState agreed, int number) {
+    private Shard shard(ShardParts part, ClusterMetadata agreed, int number) {
         BackgroundBudget budget =
                 new BackgroundBudget(
                         part.environment(), settings.backgroundBytesPerSecond(), shardMap.shards());
@@ -184,8 +187,8 @@ public final class Node
         if (metadataLog != null) {
             metadataLog.follow(this::adopt);
         }
-        tell(metadataLog, Agreement::start);
-        tell(duties, RingDuties::start);
+        tell(metadataLog, MetadataLog::start);
+        tell(duties, RingController::start);
         tell(guard, RollbackGuard::start);
     }
 
@@ -200,9 +203,9 @@ public final class Node
     }
 
     @Override
-    public void propose(Command command, long timeoutNanos, Consumer<Decision> listener) {
+    public void propose(Command command, long timeoutNanos, Consumer<ProposalResult> listener) {
         if (metadataLog == null) {
-            first.post(() -> listener.accept(new Decision.NotAgreed("nothing changes here")));
+            first.post(() -> listener.accept(new ProposalResult.NotAgreed("nothing changes here")));
         } else {
             tell(metadataLog, role -> role.propose(command, timeoutNanos, listener));
         }
@@ -214,8 +217,8 @@ public final class Node
     }
 
     @Override
-    public AgreementView metadataLog() {
-        return metadataLog == null ? AgreementView.NOBODY : metadataLog.view();
+    public MetadataLogView metadataLog() {
+        return metadataLog == null ? MetadataLogView.NOBODY : metadataLog.view();
     }
 
     @Override
@@ -327,22 +330,22 @@ public final class Node
     @Override
     public void received(NodeId from, Message message) {
         switch (message) {
-            case Request<?> request -> {
+            case PeerRequest<?> request -> {
                 Shard shard = shardOf(request.partition(partitioner));
                 shard.post(() -> shard.take(from, request));
             }
             case Gossip gossip -> first.post(() -> reachability.received(from, gossip));
-            case Consensus consensus -> {
+            case ConsensusMessage consensus -> {
                 if (knowsItsAge() || !consensus.message().asksForVote()) {
                     tell(metadataLog, role -> role.received(from, consensus.message()));
                 }
             }
             case RingReport report -> tell(duties, role -> role.received(from, report));
             case LeaseGrant grant -> tell(duties, role -> role.received(from, grant));
-            case Remember request -> tell(guard, role -> role.received(from, request));
-            case Position report -> tell(guard, role -> role.received(from, report));
-            case Remembered answer -> tell(guard, role -> role.received(from, answer));
-            case Reply reply -> {
+            case WitnessRequest request -> tell(guard, role -> role.received(from, request));
+            case PositionReport report -> tell(guard, role -> role.received(from, report));
+            case WitnessReply answer -> tell(guard, role -> role.received(from, answer));
+            case PeerReply reply -> {
                 int number = (int) reply.id() & ((1 << Message.SHARD_BITS) - 1);
                 if (number < shards.size()) {
                     Shard shard = shards.get(number);
@@ -385,7 +388,7 @@ public final class Node
     }
 
     @Override
-    public AgreedState agreed() {
+    public ClusterMetadata agreed() {
         return view.agreed();
     }
 
@@ -399,14 +402,14 @@ public final class Node
      *
      * @param agreed no older than what they went by
      */
-    public void adopt(AgreedState agreed) {
+    public void adopt(ClusterMetadata agreed) {
         view = View.of(agreed);
         tell(guard, RollbackGuard::metadataChanged);
         adopt(agreed, 0);
     }
 
     /** One shard after the other, so that all hear of all states in their order. */
-    private void adopt(AgreedState agreed, int shard) {
+    private void adopt(ClusterMetadata agreed, int shard) {
         Shard next = shards.get(shard);
         next.post(() -> {
             next.adopt(agreed);
@@ -471,7 +474,7 @@ public final class Node
     }
 
     @Override
-    public HeldRecords heldRecords(int shard) {
+    public RecordMemoryUsage heldRecords(int shard) {
         return heldRecords.get(shard);
     }
 
@@ -487,7 +490,7 @@ public final class Node
 
     /** A member has become unreachable, or is back and can be given its hints at once. */
     void reachChanged(NodeId member, boolean isBack) {
-        tell(duties, RingDuties::reachChanged);
+        tell(duties, RingController::reachChanged);
         if (isBack) {
             toAll(shard -> shard.back(member));
         }
@@ -533,7 +536,7 @@ public final class Node
     }
 
     /** What the members say about themselves. */
-    public Reports reports() {
+    public ReportService reports() {
         return first.reporting();
     }
 
@@ -559,12 +562,12 @@ public final class Node
      *
      * @param listener hears of them, by shard, partition and peer, on the mailbox of a shard
      */
-    public void exchanges(Consumer<List<PeerExchange>> listener) {
+    public void exchanges(Consumer<List<PeerRepairStatus>> listener) {
         gather(0, new ArrayList<>(), listener);
     }
 
     private void gather(
-            int shard, List<PeerExchange> found, Consumer<List<PeerExchange>> listener) {
+            int shard, List<PeerRepairStatus> found, Consumer<List<PeerRepairStatus>> listener) {
         shards.get(shard)
                 .post(() -> {
                     found.addAll(shards.get(shard).antiEntropy().exchanges());

@@ -1,22 +1,22 @@
 package coterie.replication;
 
-import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.ClusterMetadata;
+import coterie.replication.hint.DroppedHintRepair;
 import coterie.replication.hint.HintDelivery;
-import coterie.replication.hint.MissedHints;
+import coterie.replication.message.PeerReply;
+import coterie.replication.message.PeerRequest;
+import coterie.replication.message.PeerRequest.ReportRequest;
 import coterie.replication.message.RegisterRequest;
 import coterie.replication.message.RepairRequest;
-import coterie.replication.message.Reply;
-import coterie.replication.message.Request;
-import coterie.replication.message.Request.ReportRequest;
 import coterie.replication.message.TransferStatus;
 import coterie.replication.repair.AntiEntropy;
-import coterie.replication.repair.ExchangePartner;
 import coterie.replication.repair.RepairContext;
+import coterie.replication.repair.RepairResponder;
 import coterie.replication.repair.Scrub;
 import coterie.replication.repair.TombstoneCollector;
 import coterie.replication.repair.TreeRebuild;
 import coterie.replication.replica.Completeness;
-import coterie.replication.replica.ForgottenEntries;
+import coterie.replication.replica.PrunedContextEntries;
 import coterie.replication.replica.Replica;
 import coterie.replication.report.Reporting;
 import coterie.replication.request.Coordinator;
@@ -43,11 +43,11 @@ public final class Shard {
     private final Replica replica;
     private final Coordinator coordinator;
     private final StrongShard strong;
-    private final Fence fence;
+    private final EpochFilter fence;
     private final HintDelivery hintDelivery;
     private final AntiEntropy antiEntropy;
     private final TombstoneCollector tombstones;
-    private final ExchangePartner partner;
+    private final RepairResponder partner;
     private final Scrub scrub;
     private final Transfers transfers;
     private final Reporting reporting;
@@ -59,19 +59,19 @@ public final class Shard {
     Shard(ShardParts parts, ShardContext context, List<PartitionId> partitions) {
         this.parts = parts;
         this.context = context;
-        MissedHints missedHints = new MissedHints(context);
+        DroppedHintRepair missedHints = new DroppedHintRepair(context);
         Completeness completeness = new Completeness(context, missedHints);
-        ForgottenEntries forgotten = new ForgottenEntries();
+        PrunedContextEntries forgotten = new PrunedContextEntries();
         this.replica = new Replica(context, completeness);
         this.coordinator = new Coordinator(context, replica, forgotten);
         this.strong = new StrongShard(context, partitions);
-        this.fence = new Fence(context, coordinator, this::serve);
+        this.fence = new EpochFilter(context, coordinator, this::serve);
         this.hintDelivery = new HintDelivery(context);
 
         RepairContext repair = new RepairContext(context, completeness, new TreeRebuild(context));
         this.antiEntropy = new AntiEntropy(repair, missedHints, partitions);
         this.tombstones = new TombstoneCollector(context, antiEntropy, forgotten, partitions);
-        this.partner = new ExchangePartner(repair, antiEntropy, tombstones);
+        this.partner = new RepairResponder(repair, antiEntropy, tombstones);
         this.scrub = new Scrub(context, completeness, partitions);
         this.transfers = new Transfers(repair, partitions);
         this.reporting = new Reporting(context, parts.mailbox());
@@ -92,7 +92,7 @@ public final class Shard {
      *
      * @param next no older than what it went by
      */
-    public void adopt(AgreedState next) {
+    public void adopt(ClusterMetadata next) {
         if (!context.rings().adopt(next)) {
             strong.agreed();
         } else {
@@ -107,20 +107,20 @@ public final class Shard {
     }
 
     /** Takes another node's request: serves it, now or later, or rejects it. */
-    public void take(NodeId from, Request<?> request) {
+    public void take(NodeId from, PeerRequest<?> request) {
         fence.admit(from, request);
     }
 
     /** Serves another node's request, by whatever ring it comes. */
-    public void serve(NodeId from, Request<?> request) {
+    public void serve(NodeId from, PeerRequest<?> request) {
         switch (request) {
-            case Request.Read read -> replica.read(from, read);
-            case Request.Replicate replicate -> replica.replicate(from, replicate);
-            case Request.Deliver deliver -> replica.deliver(from, deliver);
-            case Request.ForwardWrite write -> coordinator.forwarded(from, write);
-            case Request.ListKeys list -> replica.list(from, list);
-            case Request.Probe probe ->
-                    context.reply(from, new Reply.Present(probe.id(), context.epoch()));
+            case PeerRequest.Read read -> replica.read(from, read);
+            case PeerRequest.Replicate replicate -> replica.replicate(from, replicate);
+            case PeerRequest.Deliver deliver -> replica.deliver(from, deliver);
+            case PeerRequest.ForwardWrite write -> coordinator.forwarded(from, write);
+            case PeerRequest.ListKeys list -> replica.list(from, list);
+            case PeerRequest.Probe probe ->
+                    context.reply(from, new PeerReply.Present(probe.id(), context.epoch()));
             case ReportRequest report -> reporting.serve(from, report);
             case RegisterRequest<?> register -> strong.serve(from, register);
             case RepairRequest<?> repair -> partner.serve(from, repair);
@@ -128,7 +128,7 @@ public final class Shard {
     }
 
     /** Takes the reply to a request of this shard. */
-    public void take(NodeId from, Reply reply) {
+    public void take(NodeId from, PeerReply reply) {
         if (!context.calls().answered(from, reply)) {
             context.happened(Event.LATE_REPLY_IGNORED);
         }

@@ -24,8 +24,8 @@ import java.util.List;
  *
  * <p>A change first meets the quotas with the fewest moves. It then fixes spacing violations
  * ("crowding") one partition at a time ({@link Respacing}). If avoidable violations remain, it
- * reassigns all partitions ({@link Deal}), which guarantees the spacing, in the way that keeps the
- * most owners. {@code docs/decisions.md} has the reasons and measurements.
+ * reassigns all partitions ({@link RoundRobinAssignment}), which guarantees the spacing, in the way
+ * that keeps the most owners. {@code docs/decisions.md} has the reasons and measurements.
  */
 final class Claim {
 
@@ -105,7 +105,8 @@ final class Claim {
 
     private void deal() {
         placement.giveAllKeepingMost(
-                new Deal(claimants, quotas, placement.partitions()).owners(SPACING));
+                new RoundRobinAssignment(claimants, quotas, placement.partitions())
+                        .owners(SPACING));
     }
 
     /**

@@ -1,9 +1,9 @@
 package coterie.ring;
 
-import coterie.ring.Undertaking.Step;
-import coterie.ring.Verdict.Accepted;
-import coterie.ring.Verdict.Reason;
-import coterie.ring.Verdict.Rejected;
+import coterie.ring.PendingRingChange.Step;
+import coterie.ring.RingChangeResult.Accepted;
+import coterie.ring.RingChangeResult.Reason;
+import coterie.ring.RingChangeResult.Rejected;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 public record Membership(
         Epoch epoch,
         Ring ring,
-        @Nullable Undertaking undertaking,
+        @Nullable PendingRingChange undertaking,
         SortedSet<NodeId> former,
         SortedMap<NodeId, Epoch> dropping) {
 
@@ -50,7 +50,7 @@ public record Membership(
 
     /** What requests go by at this epoch. */
     public Topology topology() {
-        Undertaking change = undertaking;
+        PendingRingChange change = undertaking;
         if (change == null) {
             return Topology.settled(ring.at(epoch));
         }
@@ -68,7 +68,7 @@ public record Membership(
         for (Member member : ring.members()) {
             states.put(member.id(), member.claims() ? MemberState.ACTIVE : MemberState.STANDBY);
         }
-        Undertaking change = undertaking;
+        PendingRingChange change = undertaking;
         if (change != null) {
             for (Member member : change.next().members()) {
                 if (member.claims() && states.get(member.id()) != MemberState.ACTIVE) {
@@ -88,7 +88,7 @@ public record Membership(
     /** The member as it is, or as it is to be where it joins. */
     public @Nullable Member member(NodeId id) {
         Member settled = ring.member(id).orElse(null);
-        Undertaking change = undertaking;
+        PendingRingChange change = undertaking;
         return settled != null || change == null ? settled : change.next().member(id).orElse(null);
     }
 
@@ -104,13 +104,13 @@ public record Membership(
      * @param largestN the largest n of any bucket; a change that leaves fewer members that hold
      *     partitions must be forced
      */
-    public Verdict propose(RingChange change, int largestN) {
+    public RingChangeResult propose(RingChange change, int largestN) {
         Rejected rejected = RingChangeRules.check(this, change, largestN);
         if (rejected != null) {
             return rejected;
         }
         Ring next = change.appliedTo(ring);
-        Undertaking begun = new Undertaking(change, Step.BEGIN, false, next);
+        PendingRingChange begun = new PendingRingChange(change, Step.BEGIN, false, next);
         return new Accepted(
                 next.hasListsOf(ring) && !handsOver(change)
                         ? new Membership(epoch, ring, begun, former, dropping).settled()
@@ -128,7 +128,7 @@ public record Membership(
      * @throws IllegalStateException where none is in progress
      */
     public Membership advanced() {
-        Undertaking change = required();
+        PendingRingChange change = required();
         if (change.isCancelled()) {
             return abandoned();
         }
@@ -139,8 +139,8 @@ public record Membership(
     }
 
     /** What comes of the wish to undo the change in progress. */
-    public Verdict cancel() {
-        Undertaking change = undertaking;
+    public RingChangeResult cancel() {
+        PendingRingChange change = undertaking;
         if (change == null) {
             return new Rejected(Reason.CONFLICT, "no ring change is in progress");
         }
@@ -174,21 +174,21 @@ public record Membership(
         return new Membership(at, ring, undertaking, former, dropping);
     }
 
-    private Undertaking required() {
-        Undertaking change = undertaking;
+    private PendingRingChange required() {
+        PendingRingChange change = undertaking;
         if (change == null) {
             throw new IllegalStateException("no ring change is in progress at epoch " + epoch);
         }
         return change;
     }
 
-    private Membership with(Undertaking change) {
+    private Membership with(PendingRingChange change) {
         return new Membership(epoch.next(), ring, change, former, dropping);
     }
 
     /** The change is finished: the new ring is settled, and whoever went is gone. */
     private Membership settled() {
-        Undertaking change = required();
+        PendingRingChange change = required();
         return ended(change.next(), change.change().departing(), ring);
     }
 
@@ -202,7 +202,7 @@ public record Membership(
         Epoch at = epoch.next();
         TreeSet<NodeId> goneEver = new TreeSet<>(former);
         TreeMap<NodeId, Epoch> toDrop = new TreeMap<>(dropping);
-        for (NodeId node : Departure.nodes(given, settled)) {
+        for (NodeId node : OutgoingReplica.nodes(given, settled)) {
             toDrop.put(node, at);
         }
         goneEver.addAll(gone);

@@ -15,7 +15,10 @@ import java.util.List;
  */
 final class Quotas {
 
-    /** The best spacing that the quotas allow. It is known exactly; see {@link Deal}. */
+    /**
+     * The best spacing that the quotas allow. It is known exactly; see {@link
+     * RoundRobinAssignment}.
+     */
     enum Attainable {
         /** Consecutive partitions can all have distinct zones. */
         ZONES,

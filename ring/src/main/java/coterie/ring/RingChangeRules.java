@@ -1,7 +1,7 @@
 package coterie.ring;
 
-import coterie.ring.Verdict.Reason;
-import coterie.ring.Verdict.Rejected;
+import coterie.ring.RingChangeResult.Reason;
+import coterie.ring.RingChangeResult.Rejected;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +24,7 @@ final class RingChangeRules {
 
     /** Why the change can't be made, or null if it can. */
     static @Nullable Rejected check(Membership membership, RingChange change, int largestN) {
-        Undertaking inProgress = membership.undertaking();
+        PendingRingChange inProgress = membership.undertaking();
         if (inProgress != null) {
             return conflict(
                     "a ring change is in progress ("

@@ -46,7 +46,9 @@ class MembershipTest {
     }
 
     private static Membership after(Membership now, RingChange change) {
-        return now.propose(change, 1) instanceof Verdict.Accepted accepted ? accepted.next() : now;
+        return now.propose(change, 1) instanceof RingChangeResult.Accepted accepted
+                ? accepted.next()
+                : now;
     }
 
     private static Membership after(Membership now, Deed deed) {
@@ -64,7 +66,10 @@ class MembershipTest {
                                     one, now.ring().member(other).orElseThrow(), false));
             case 6 -> after(now, new RingChange.Reshape(new Member(one, "z9", deed.weight)));
             case 8 -> now.goingOnAt(now.epoch().next());
-            case 7 -> now.cancel() instanceof Verdict.Accepted accepted ? accepted.next() : now;
+            case 7 ->
+                    now.cancel() instanceof RingChangeResult.Accepted accepted
+                            ? accepted.next()
+                            : now;
             default -> now.undertaking() == null ? now : now.advanced();
         };
     }
@@ -174,7 +179,7 @@ class MembershipTest {
                 deeds,
                 example -> {
                     for (Membership now : history(example)) {
-                        Undertaking change = now.undertaking();
+                        PendingRingChange change = now.undertaking();
                         if (change != null) {
                             assertComplete(now.ring(), change.next());
                         }
@@ -183,18 +188,18 @@ class MembershipTest {
     }
 
     private static void assertComplete(Ring before, Ring after) {
-        List<Arrival> arrivals = Arrival.between(before, after);
+        List<IncomingReplica> arrivals = IncomingReplica.between(before, after);
         for (PartitionId partition : before.partitioner().all()) {
-            for (int copies = 1; copies <= Arrival.PLACES; copies++) {
+            for (int copies = 1; copies <= IncomingReplica.PLACES; copies++) {
                 Set<NodeId> holders =
                         new HashSet<>(before.preferenceList(partition, copies).primaries());
-                for (Arrival arrival : arrivals) {
+                for (IncomingReplica arrival : arrivals) {
                     boolean brings = arrival.place() < copies && copies <= arrival.formerPlace();
                     if (arrival.partition().equals(partition) && brings) {
                         assertThat(holders.add(arrival.node())).isTrue();
                     }
                 }
-                for (Departure departure : Departure.between(before, after)) {
+                for (OutgoingReplica departure : OutgoingReplica.between(before, after)) {
                     boolean drops =
                             departure.formerPlace() < copies && copies <= departure.maxCopies();
                     if (departure.partition().equals(partition) && drops) {
@@ -246,11 +251,11 @@ class MembershipTest {
         Membership before = initial(3);
         Membership switched = after(before, new RingChange.Join(member(4, 1))).advanced();
         assertThat(switched.topology().reads().member(id(4))).isPresent();
-        assertThat(switched.cancel()).isInstanceOf(Verdict.Accepted.class);
-        Membership back = ((Verdict.Accepted) switched.cancel()).next();
+        assertThat(switched.cancel()).isInstanceOf(RingChangeResult.Accepted.class);
+        Membership back = ((RingChangeResult.Accepted) switched.cancel()).next();
         assertThat(back.topology().reads().member(id(4))).isEmpty();
         assertThat(back.topology().isChanging()).isTrue();
-        assertThat(back.cancel()).isInstanceOf(Verdict.Rejected.class);
+        assertThat(back.cancel()).isInstanceOf(RingChangeResult.Rejected.class);
         Membership undone = back.advanced();
         assertThat(undone.ring().owners()).isEqualTo(before.ring().owners());
         assertThat(undone.undertaking()).isNull();
@@ -258,10 +263,13 @@ class MembershipTest {
     }
 
     private static void assertRejected(
-            Membership membership, RingChange change, int largestN, Verdict.Reason reason) {
+            Membership membership,
+            RingChange change,
+            int largestN,
+            RingChangeResult.Reason reason) {
         assertThat(membership.propose(change, largestN))
                 .isInstanceOfSatisfying(
-                        Verdict.Rejected.class,
+                        RingChangeResult.Rejected.class,
                         rejected -> {
                             assertThat(rejected.reason()).isEqualTo(reason);
                             assertThat(rejected.detail()).isNotBlank();
@@ -271,24 +279,31 @@ class MembershipTest {
     @Test
     void wishesThatDoNotFitAreRejected() {
         Membership three = initial(3);
-        Verdict.Reason conflict = Verdict.Reason.CONFLICT;
+        RingChangeResult.Reason conflict = RingChangeResult.Reason.CONFLICT;
         assertRejected(three, new RingChange.Join(member(1, 1)), 3, conflict);
-        assertRejected(three, new RingChange.Leave(id(9), false), 3, Verdict.Reason.UNKNOWN_MEMBER);
+        assertRejected(
+                three,
+                new RingChange.Leave(id(9), false),
+                3,
+                RingChangeResult.Reason.UNKNOWN_MEMBER);
         assertRejected(three, new RingChange.Leave(id(1), false), 3, conflict);
         assertThat(three.propose(new RingChange.Leave(id(1), true), 3))
-                .isInstanceOf(Verdict.Accepted.class);
+                .isInstanceOf(RingChangeResult.Accepted.class);
         assertThat(three.propose(new RingChange.Leave(id(1), false), 2))
-                .isInstanceOf(Verdict.Accepted.class);
+                .isInstanceOf(RingChangeResult.Accepted.class);
         assertRejected(initial(1), new RingChange.Leave(id(1), true), 1, conflict);
         assertRejected(initial(1), new RingChange.Reshape(member(1, 0)), 1, conflict);
         assertRejected(
                 three,
                 new RingChange.Replace(id(1), member(1, 1), false),
                 3,
-                Verdict.Reason.INVALID);
+                RingChangeResult.Reason.INVALID);
         assertRejected(three, new RingChange.Replace(id(1), member(2, 1), false), 3, conflict);
         assertRejected(
-                three, new RingChange.Reshape(member(7, 1)), 3, Verdict.Reason.UNKNOWN_MEMBER);
+                three,
+                new RingChange.Reshape(member(7, 1)),
+                3,
+                RingChangeResult.Reason.UNKNOWN_MEMBER);
         Membership changing = after(three, new RingChange.Join(member(4, 1)));
         assertRejected(changing, new RingChange.Join(member(5, 1)), 3, conflict);
         Membership gone = after(three, new RingChange.Remove(id(3), true)).advanced().advanced();

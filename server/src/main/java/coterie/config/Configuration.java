@@ -1,9 +1,9 @@
 package coterie.config;
 
 import coterie.replication.agreed.HostPort;
-import coterie.replication.vertx.PeerGuard;
+import coterie.replication.vertx.PeerAuthenticator;
 import coterie.security.Certificates;
-import coterie.storage.lmdb.ClaimedFolder;
+import coterie.storage.lmdb.LockedDirectory;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Instant;
@@ -16,7 +16,7 @@ import java.util.Objects;
  * The complete, validated configuration of one node. Loading it has no side effects, so {@code
  * config check} uses it too.
  */
-public record Configuration(Identity identity, Settings settings, List<String> warnings) {
+public record Configuration(NodeIdentity identity, Settings settings, List<String> warnings) {
 
     private static final String REMEDY = "give --tls.cert or --secret-file, or --insecure";
 
@@ -28,7 +28,7 @@ public record Configuration(Identity identity, Settings settings, List<String> w
     public static Configuration from(SettingSources sources) {
         SettingValues values = new SettingValues(sources);
         Settings settings = Settings.read(values);
-        Identity identity = Identity.read(values);
+        NodeIdentity identity = NodeIdentity.read(values);
         List<String> warnings = new ArrayList<>();
         Certificates.Source tls = settings.security().tls();
         if (identity != null && tls != null) {
@@ -51,7 +51,7 @@ public record Configuration(Identity identity, Settings settings, List<String> w
                     sources.has(Setting.PEER) ? Setting.PEER : Setting.CLUSTER,
                     warnings);
         }
-        if (settings.security().rollout() != PeerGuard.Rollout.REQUIRE) {
+        if (settings.security().rollout() != PeerAuthenticator.Rollout.REQUIRE) {
             warnings.add(
                     "peers are accepted with weaker or no authentication until --rollout is require");
         }
@@ -60,12 +60,12 @@ public record Configuration(Identity identity, Settings settings, List<String> w
     }
 
     private static void checkUnguarded(
-            SettingValues values, Identity identity, Setting setting, List<String> warnings) {
+            SettingValues values, NodeIdentity identity, Setting setting, List<String> warnings) {
         HostPort address = setting == Setting.HTTP ? identity.http() : identity.peer();
         if (!isExposed(address)) {
             return;
         }
-        if (ClaimedFolder.isOfFirstRelease(identity.data())) {
+        if (LockedDirectory.isOfFirstRelease(identity.data())) {
             warnings.add(
                     address
                             + " is not on loopback and has neither TLS nor a secret, so anybody can"

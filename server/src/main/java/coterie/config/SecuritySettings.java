@@ -1,7 +1,7 @@
 package coterie.config;
 
 import coterie.http.edge.AccessPolicy;
-import coterie.replication.vertx.PeerGuard;
+import coterie.replication.vertx.PeerAuthenticator;
 import coterie.security.Certificates;
 import coterie.security.Pem;
 import coterie.security.Secrets;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 public record SecuritySettings(
         Certificates.@Nullable Source tls,
         Secrets secrets,
-        PeerGuard.Rollout rollout,
+        PeerAuthenticator.Rollout rollout,
         Secrets rootTokens,
         boolean localHostsOnly,
         boolean isInsecure) {
@@ -37,7 +37,8 @@ public record SecuritySettings(
                 tls(values),
                 Objects.requireNonNullElse(
                         values.file(Setting.SECRET_FILE, Secrets::read), Secrets.NONE),
-                PeerGuard.Rollout.valueOf(values.word(Setting.ROLLOUT).toUpperCase(Locale.ROOT)),
+                PeerAuthenticator.Rollout.valueOf(
+                        values.word(Setting.ROLLOUT).toUpperCase(Locale.ROOT)),
                 Objects.requireNonNullElse(
                         values.file(Setting.ROOT_TOKEN_FILE, Secrets::read), Secrets.NONE),
                 values.isTrue(Setting.LOCAL_HOSTS),

@@ -1,6 +1,6 @@
 package coterie.config;
 
-import coterie.text.Nearest;
+import coterie.text.NameSuggester;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -92,7 +92,7 @@ public final class SettingSources {
                             "the environment variable "
                                     + variable
                                     + " is not a setting; did you mean "
-                                    + Nearest.to(variable, known)
+                                    + NameSuggester.to(variable, known)
                                     + "?");
                 });
         return this;
@@ -163,7 +163,7 @@ public final class SettingSources {
                         + "' in "
                         + origin
                         + "; did you mean "
-                        + Nearest.to(name, known)
+                        + NameSuggester.to(name, known)
                         + "?");
     }
 
@@ -173,6 +173,6 @@ public final class SettingSources {
         for (Setting setting : Setting.values()) {
             known.add("--" + setting.key());
         }
-        return Nearest.to(flag, known);
+        return NameSuggester.to(flag, known);
     }
 }

@@ -14,7 +14,7 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 
 /**
- * All settings of a node other than its {@code Identity}. Immutable; every value is within its
+ * All settings of a node other than its {@code NodeIdentity}. Immutable; every value is within its
  * range.
  *
  * @param partitions the number of partitions, used when the cluster is bootstrapped

@@ -5,13 +5,13 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import coterie.config.FileProblem;
 import coterie.consensus.Snapshot;
-import coterie.replication.agreed.AgreedCodec;
-import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.ClusterMetadata;
+import coterie.replication.agreed.MetadataCodec;
 import coterie.replication.paxos.PaxosLog;
 import coterie.ring.ClusterId;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.core.ShardCopy;
-import coterie.storage.lmdb.FolderImage;
+import coterie.storage.lmdb.DirectorySnapshot;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
@@ -36,7 +36,8 @@ import java.util.zip.ZipOutputStream;
  * The backup of one node: a ZIP file with a manifest, the cluster metadata and the rows of each
  * shard.
  */
-public record BackupFile(Path path, Manifest manifest, Snapshot metadataLog, AgreedState agreed) {
+public record BackupFile(
+        Path path, Manifest manifest, Snapshot metadataLog, ClusterMetadata agreed) {
 
     static final int FORMAT = 1;
 
@@ -73,7 +74,8 @@ public record BackupFile(Path path, Manifest manifest, Snapshot metadataLog, Agr
         void read(InputStream in) throws IOException;
     }
 
-    static void write(Manifest manifest, Snapshot metadataLog, FolderImage image, OutputStream out)
+    static void write(
+            Manifest manifest, Snapshot metadataLog, DirectorySnapshot image, OutputStream out)
             throws IOException {
         // It is closed only when it is whole: the end of a ZIP file says that nothing is missing.
         ZipOutputStream zip = new ZipOutputStream(out);
@@ -81,7 +83,7 @@ public record BackupFile(Path path, Manifest manifest, Snapshot metadataLog, Agr
         zip.putNextEntry(new ZipEntry(MANIFEST));
         zip.write(JSON.writeValueAsBytes(manifest));
         zip.putNextEntry(new ZipEntry(AGREEMENT));
-        zip.write(AgreementFile.encode(withoutVotes(metadataLog)));
+        zip.write(MetadataLogFile.encode(withoutVotes(metadataLog)));
         for (int shard = 0; shard < image.shards(); shard++) {
             zip.putNextEntry(new ZipEntry(SHARD + shard));
             image.write(shard, zip);
@@ -93,8 +95,8 @@ public record BackupFile(Path path, Manifest manifest, Snapshot metadataLog, Agr
      * A node that comes from a backup has forgotten how it voted, so it votes under a new
      * incarnation.
      */
-    static AgreementFile.Content withoutVotes(Snapshot metadataLog) {
-        return new AgreementFile.Content(
+    static MetadataLogFile.Content withoutVotes(Snapshot metadataLog) {
+        return new MetadataLogFile.Content(
                 new TreeMap<>(), PaxosLog.begin(metadataLog, new SecureRandom()));
     }
 
@@ -111,12 +113,13 @@ public record BackupFile(Path path, Manifest manifest, Snapshot metadataLog, Agr
                 throw new IOException(
                         "it has format " + format + ", but this version supports format " + FORMAT);
             }
-            Snapshot metadataLog = AgreementFile.decode(bytes(path, AGREEMENT)).state().snapshot();
+            Snapshot metadataLog =
+                    MetadataLogFile.decode(bytes(path, AGREEMENT)).state().snapshot();
             return new BackupFile(
                     path,
                     JSON.readValue(json, Manifest.class),
                     metadataLog,
-                    AgreedCodec.decodeState(metadataLog.state().toArray()));
+                    MetadataCodec.decodeState(metadataLog.state().toArray()));
         } catch (IOException | MalformedException e) {
             throw unusable(path, e);
         }

@@ -1,11 +1,11 @@
 package coterie.server;
 
-import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.register.Intent;
 import coterie.replication.register.PartitionState;
 import coterie.replication.register.Register;
-import coterie.replication.register.State;
+import coterie.replication.register.RegisterState;
 import coterie.replication.register.Version;
 import coterie.replication.strong.StoredCells;
 import coterie.replication.transaction.StoredDecisions;
@@ -19,7 +19,7 @@ import coterie.storage.codec.HintCodec;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.RecordCodec;
-import coterie.storage.table.Table;
+import coterie.storage.table.ShardTable;
 import coterie.storage.version.Content;
 import coterie.storage.version.DivergedException;
 import coterie.storage.version.Siblings;
@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 public final class BackupReader {
 
     private final List<BackupFile> backups;
-    private final AgreedState agreed;
+    private final ClusterMetadata agreed;
     private final Map<Key, Siblings> hints = new HashMap<>();
     private final Set<Version> committed = new HashSet<>();
 
@@ -75,7 +75,7 @@ public final class BackupReader {
     }
 
     /** The newest cluster metadata in the backups. */
-    public AgreedState agreed() {
+    public ClusterMetadata agreed() {
         return agreed;
     }
 
@@ -103,18 +103,18 @@ public final class BackupReader {
     public void read(Visitor visitor) throws IOException {
         try {
             // Both come after the rows whose meaning depends on them.
-            try (BackupRows rows = open(Table.HINTS, Table.CELLS)) {
+            try (BackupRows rows = open(ShardTable.HINTS, ShardTable.CELLS)) {
                 for (List<Copy> row = rows.next(); !row.isEmpty(); row = rows.next()) {
-                    if (row.getFirst().rows().table() == Table.HINTS) {
+                    if (row.getFirst().rows().table() == ShardTable.HINTS) {
                         noteHint(row, visitor);
                     } else {
                         noteDecision(row, visitor);
                     }
                 }
             }
-            try (BackupRows rows = open(Table.RECORDS, Table.CELLS)) {
+            try (BackupRows rows = open(ShardTable.RECORDS, ShardTable.CELLS)) {
                 for (List<Copy> row = rows.next(); !row.isEmpty(); row = rows.next()) {
-                    if (row.getFirst().rows().table() == Table.RECORDS) {
+                    if (row.getFirst().rows().table() == ShardTable.RECORDS) {
                         readRecord(row, visitor);
                     } else {
                         readRegister(row, visitor);
@@ -129,7 +129,7 @@ public final class BackupReader {
         }
     }
 
-    private BackupRows open(Table... tables) throws IOException {
+    private BackupRows open(ShardTable... tables) throws IOException {
         BackupRows rows = new BackupRows(Set.of(tables));
         try {
             for (BackupFile backup : backups) {
@@ -192,7 +192,7 @@ public final class BackupReader {
     private void noteDecision(List<Copy> row, Visitor visitor)
             throws IOException, MalformedException {
         Key key = keyOfCell(row);
-        State state =
+        RegisterState state =
                 key != null && StoredDecisions.isRecord(key) ? newest(key, row, visitor) : null;
         Content record = state == null ? null : state.content();
         Version attempt = record == null ? null : StoredDecisions.committedAttempt(record);
@@ -207,10 +207,11 @@ public final class BackupReader {
         if (key == null || Key.isOwnBucket(key.bucket())) {
             return;
         }
-        State state = newest(key, row, visitor);
+        RegisterState state = newest(key, row, visitor);
         if (state != null) {
             Intent intent = state.intent();
-            State resolved = state.resolved(intent != null && committed.contains(intent.attempt()));
+            RegisterState resolved =
+                    state.resolved(intent != null && committed.contains(intent.attempt()));
             Content content = resolved.content();
             if (content != null) {
                 visitor.strong(key, String.valueOf(resolved.version()), content);
@@ -235,7 +236,8 @@ public final class BackupReader {
     }
 
     /** The state with the highest ballot, which a read by a quorum would choose. */
-    private @Nullable State newest(Key key, List<Copy> row, Visitor visitor) throws IOException {
+    private @Nullable RegisterState newest(Key key, List<Copy> row, Visitor visitor)
+            throws IOException {
         Register newest = null;
         boolean hasCorruptCopy = false;
         for (Copy copy : row) {

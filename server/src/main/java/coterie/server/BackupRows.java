@@ -1,7 +1,7 @@
 package coterie.server;
 
 import coterie.storage.core.CopiedRows;
-import coterie.storage.table.Table;
+import coterie.storage.table.ShardTable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -21,13 +21,13 @@ final class BackupRows implements AutoCloseable {
     private final List<ZipFile> files = new ArrayList<>();
     private final PriorityQueue<Copy> heads = new PriorityQueue<>(ORDER);
     private final List<Copy> current = new ArrayList<>();
-    private final Set<Table> tables;
+    private final Set<ShardTable> tables;
 
     /** One node's copy of a row. */
     record Copy(String node, CopiedRows rows) {}
 
     /** Rows of other tables are skipped. */
-    BackupRows(Set<Table> tables) {
+    BackupRows(Set<ShardTable> tables) {
         this.tables = tables;
     }
 

@@ -3,18 +3,18 @@ package coterie.server;
 import coterie.config.FileProblem;
 import coterie.consensus.Bytes;
 import coterie.consensus.LogState;
-import coterie.replication.agreed.AgreedCodec;
 import coterie.replication.agreed.Command;
-import coterie.replication.cluster.Recollection;
+import coterie.replication.agreed.MetadataCodec;
+import coterie.replication.cluster.StoredLogSummary;
 import coterie.replication.paxos.PaxosLog;
 import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
 import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
-import coterie.storage.lmdb.ClaimedFolder;
+import coterie.storage.lmdb.DirectoryRejectedException;
 import coterie.storage.lmdb.DurableFile;
-import coterie.storage.lmdb.FolderRefusedException;
+import coterie.storage.lmdb.LockedDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -39,11 +39,11 @@ public final class ClusterRecovery implements AutoCloseable {
     private static final String EXPORT_TITLE = "coterie agreement";
 
     private final RandomGenerator random;
-    private final List<ClaimedFolder> claims = new ArrayList<>();
+    private final List<LockedDirectory> claims = new ArrayList<>();
     private final SortedMap<NodeId, Known> known = new TreeMap<>();
 
     /** The state that was read for one node. */
-    private record Known(Survivor survivor, AgreementFile.Content content) {}
+    private record Known(Survivor survivor, MetadataLogFile.Content content) {}
 
     private ClusterRecovery(RandomGenerator random) {
         this.random = random;
@@ -78,16 +78,16 @@ public final class ClusterRecovery implements AutoCloseable {
         if (!Files.isDirectory(path)) {
             throw new StartException("there is no directory " + path);
         }
-        ClaimedFolder claim;
+        LockedDirectory claim;
         try {
-            claim = ClaimedFolder.claim(path);
+            claim = LockedDirectory.claim(path);
         } catch (IOException e) {
             throw unusable(path, e);
         }
         claims.add(claim);
         ClusterId cluster = claim.cluster();
         NodeId node = claim.node();
-        AgreementFile.Content content = AgreementFile.find(claim.metadataLog());
+        MetadataLogFile.Content content = MetadataLogFile.find(claim.metadataLog());
         if (cluster == null || node == null) {
             throw new StartException(path + " is not a data directory");
         }
@@ -109,7 +109,7 @@ public final class ClusterRecovery implements AutoCloseable {
             }
             ClusterId cluster = new ClusterId(in.text());
             NodeId node = new NodeId(in.text());
-            add(cluster, node, path, false, AgreementFile.decode(in.bytes(in.remaining())));
+            add(cluster, node, path, false, MetadataLogFile.decode(in.bytes(in.remaining())));
         } catch (MalformedException | IllegalArgumentException e) {
             throw new StartException("this version cannot read " + path + ": " + e.getMessage(), e);
         }
@@ -139,7 +139,7 @@ public final class ClusterRecovery implements AutoCloseable {
     }
 
     private static StartException unusable(Path path, IOException e) {
-        return e instanceof FolderRefusedException
+        return e instanceof DirectoryRejectedException
                 ? new StartException(String.valueOf(e.getMessage()), e)
                 : new StartException(path + " cannot be used: " + FileProblem.reason(e), e);
     }
@@ -149,9 +149,9 @@ public final class ClusterRecovery implements AutoCloseable {
             NodeId node,
             Path path,
             boolean isHere,
-            AgreementFile.Content content)
+            MetadataLogFile.Content content)
             throws StartException {
-        Recollection knows = Recollection.of(node, content.state(), random);
+        StoredLogSummary knows = StoredLogSummary.of(node, content.state(), random);
         Survivor survivor = new Survivor(cluster, node, path, isHere, knows);
         Known twice = known.put(node, new Known(survivor, content));
         if (twice != null) {
@@ -182,10 +182,10 @@ public final class ClusterRecovery implements AutoCloseable {
     public void carryOut(RecoveryPlan plan) throws StartException {
         SortedMap<NodeId, LogState> before = new TreeMap<>();
         known.forEach((node, one) -> before.put(node, one.content().state()));
-        Bytes proceed = Bytes.copyOf(AgreedCodec.encode(new Command.GoOn(plan.epoch())));
+        Bytes proceed = Bytes.copyOf(MetadataCodec.encode(new Command.NewGeneration(plan.epoch())));
         SortedMap<NodeId, LogState> after =
                 PaxosLog.recover(before, plan.voters(), proceed, random);
-        for (ClaimedFolder claim : claims) {
+        for (LockedDirectory claim : claims) {
             NodeId node = claim.node();
             Known one = node == null ? null : known.get(node);
             LogState state = node == null ? null : after.get(node);
@@ -194,9 +194,9 @@ public final class ClusterRecovery implements AutoCloseable {
                 export(
                         one,
                         file(directory.resolve("coterie.agreement.before-" + state.generation())));
-                AgreementFile.begin(
+                MetadataLogFile.begin(
                         claim.metadataLog(),
-                        new AgreementFile.Content(one.content().initialMembers(), state));
+                        new MetadataLogFile.Content(one.content().initialMembers(), state));
             }
         }
     }
@@ -219,7 +219,7 @@ public final class ClusterRecovery implements AutoCloseable {
         out.text(EXPORT_TITLE);
         out.text(one.survivor().cluster().value());
         out.text(one.survivor().node().value());
-        out.bytes(AgreementFile.encode(one.content()));
+        out.bytes(MetadataLogFile.encode(one.content()));
         try {
             file.write(out.toBytes());
         } catch (IOException e) {
@@ -230,7 +230,7 @@ public final class ClusterRecovery implements AutoCloseable {
     /** Lets the directories go. */
     @Override
     public void close() {
-        for (ClaimedFolder claim : claims) {
+        for (LockedDirectory claim : claims) {
             try {
                 claim.close();
             } catch (IOException e) {

@@ -1,10 +1,10 @@
 package coterie.server;
 
-import coterie.config.Identity;
+import coterie.config.NodeIdentity;
 import coterie.http.admin.MemberAddresses;
 import coterie.replication.Node;
-import coterie.replication.agreed.Address;
 import coterie.replication.agreed.HostPort;
+import coterie.replication.agreed.MemberAddress;
 import coterie.replication.vertx.PeerStatus;
 import coterie.replication.vertx.PeerTransport;
 import coterie.ring.NodeId;
@@ -16,11 +16,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class KnownAddresses implements MemberAddresses {
 
-    private final Identity identity;
+    private final NodeIdentity identity;
     private final Node node;
     private final PeerTransport transport;
 
-    KnownAddresses(Identity identity, Node node, PeerTransport transport) {
+    KnownAddresses(NodeIdentity identity, Node node, PeerTransport transport) {
         this.identity = identity;
         this.node = node;
         this.transport = transport;
@@ -28,7 +28,7 @@ final class KnownAddresses implements MemberAddresses {
 
     @Override
     public @Nullable String http(NodeId member) {
-        Address agreed = node.agreed().addresses().get(member);
+        MemberAddress agreed = node.agreed().addresses().get(member);
         HostPort http = agreed == null ? null : agreed.http();
         if (http != null) {
             return http.toString();
@@ -53,7 +53,7 @@ final class KnownAddresses implements MemberAddresses {
 
     @Override
     public @Nullable String peer(NodeId member) {
-        Address agreed = node.agreed().addresses().get(member);
+        MemberAddress agreed = node.agreed().addresses().get(member);
         return agreed == null ? null : agreed.peer().toString();
     }
 }

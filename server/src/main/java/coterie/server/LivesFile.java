@@ -1,7 +1,7 @@
 package coterie.server;
 
-import coterie.replication.rollback.Lives;
-import coterie.replication.rollback.Memory;
+import coterie.replication.rollback.RollbackInputs;
+import coterie.replication.rollback.RunHistory;
 import coterie.storage.Mailbox;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.lmdb.DurableFile;
@@ -14,8 +14,8 @@ final class LivesFile {
 
     private static final Logger LOG = LoggerFactory.getLogger(LivesFile.class);
 
-    private final Memory memory;
-    private final SavedState saved;
+    private final RollbackInputs memory;
+    private final FileStateStore saved;
 
     /**
      * @param life a random name for the life that begins
@@ -23,17 +23,17 @@ final class LivesFile {
      */
     LivesFile(Storage storage, long life, Mailbox mailbox) throws StartException {
         DurableFile file = storage.lives();
-        this.saved = new SavedState(file, "the record of member restarts", mailbox);
-        this.memory = new Memory(life, find(file), storage.fileIdentity(), saved);
+        this.saved = new FileStateStore(file, "the record of member restarts", mailbox);
+        this.memory = new RollbackInputs(life, find(file), storage.fileIdentity(), saved);
     }
 
     /** Who remembers nothing is told by the others, which costs a comparison of the replicas. */
-    static Lives find(DurableFile file) throws StartException {
+    static RunHistory find(DurableFile file) throws StartException {
         try {
             return switch (file.read()) {
-                case DurableFile.Sound sound -> Lives.decode(sound.bytes());
+                case DurableFile.Sound sound -> RunHistory.decode(sound.bytes());
                 case DurableFile.Damaged _ -> nothing("it is corrupt");
-                case DurableFile.Absent _ -> Lives.NONE;
+                case DurableFile.Absent _ -> RunHistory.NONE;
             };
         } catch (MalformedException e) {
             return nothing(String.valueOf(e.getMessage()));
@@ -43,12 +43,12 @@ final class LivesFile {
         }
     }
 
-    private static Lives nothing(String why) {
+    private static RunHistory nothing(String why) {
         LOG.warn("ignoring coterie.lives in the data directory: {}", why);
-        return Lives.NONE;
+        return RunHistory.NONE;
     }
 
-    Memory memory() {
+    RollbackInputs memory() {
         return memory;
     }
 

@@ -1,18 +1,18 @@
 package coterie.server;
 
 import coterie.config.FileProblem;
-import coterie.config.Identity;
+import coterie.config.NodeIdentity;
 import coterie.config.Settings;
 import coterie.ring.Partitioner;
 import coterie.storage.Mailbox;
 import coterie.storage.StorageEngine;
 import coterie.storage.core.Durability;
 import coterie.storage.core.StorageSettings;
-import coterie.storage.lmdb.ClaimedFolder;
-import coterie.storage.lmdb.DataFolder;
+import coterie.storage.lmdb.DataDirectory;
+import coterie.storage.lmdb.DirectoryRejectedException;
+import coterie.storage.lmdb.DirectorySnapshot;
 import coterie.storage.lmdb.DurableFile;
-import coterie.storage.lmdb.FolderImage;
-import coterie.storage.lmdb.FolderRefusedException;
+import coterie.storage.lmdb.LockedDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.SortedSet;
@@ -20,10 +20,10 @@ import java.util.SortedSet;
 /** A node's {@code Storage}, backed by a data directory of LMDB environments. */
 final class LmdbStorage implements Storage {
 
-    private final DataFolder directory;
+    private final DataDirectory directory;
     private final Partitioner partitioner;
 
-    private LmdbStorage(DataFolder directory, Partitioner partitioner) {
+    private LmdbStorage(DataDirectory directory, Partitioner partitioner) {
         this.directory = directory;
         this.partitioner = partitioner;
     }
@@ -33,9 +33,9 @@ final class LmdbStorage implements Storage {
      *
      * @throws StartException where another process has it, or it cannot be used
      */
-    static ClaimedFolder claim(Identity identity) throws StartException {
+    static LockedDirectory claim(NodeIdentity identity) throws StartException {
         try {
-            return ClaimedFolder.claim(identity.data());
+            return LockedDirectory.claim(identity.data());
         } catch (IOException e) {
             throw rejected(identity, e);
         }
@@ -47,11 +47,11 @@ final class LmdbStorage implements Storage {
      * @throws StartException where it belongs elsewhere, or cannot be used
      */
     static LmdbStorage open(
-            ClaimedFolder claimed,
-            Beginning beginning,
-            Identity identity,
+            LockedDirectory claimed,
+            Bootstrap beginning,
+            NodeIdentity identity,
             Settings settings,
-            ProcessShare host)
+            HostContext host)
             throws StartException {
         Settings.Storage storage = settings.storage();
         StorageSettings told =
@@ -66,7 +66,7 @@ final class LmdbStorage implements Storage {
                                 },
                                 storage.syncInterval());
         try {
-            DataFolder directory = claimed.open(beginning.cluster(), identity.id(), told);
+            DataDirectory directory = claimed.open(beginning.cluster(), identity.id(), told);
             return new LmdbStorage(directory, beginning.partitioner());
         } catch (IOException e) {
             throw rejected(identity, e);
@@ -74,7 +74,7 @@ final class LmdbStorage implements Storage {
     }
 
     /** Lets a directory go that was not opened. */
-    static void giveBack(ClaimedFolder claimed) {
+    static void giveBack(LockedDirectory claimed) {
         try {
             claimed.close();
         } catch (IOException e) {
@@ -82,8 +82,8 @@ final class LmdbStorage implements Storage {
         }
     }
 
-    private static StartException rejected(Identity identity, IOException e) {
-        return e instanceof FolderRefusedException
+    private static StartException rejected(NodeIdentity identity, IOException e) {
+        return e instanceof DirectoryRejectedException
                 ? new StartException(String.valueOf(e.getMessage()), e)
                 : new StartException(
                         "data directory "
@@ -170,7 +170,7 @@ final class LmdbStorage implements Storage {
     }
 
     @Override
-    public FolderImage image() throws IOException {
+    public DirectorySnapshot image() throws IOException {
         return directory.image();
     }
 

@@ -1,6 +1,6 @@
 package coterie.server;
 
-import coterie.config.Identity;
+import coterie.config.NodeIdentity;
 import coterie.config.Settings;
 import coterie.replication.agreed.HostPort;
 import coterie.ring.NodeId;
@@ -41,8 +41,8 @@ public final class LocalCluster {
     private static final int MAX_CHOSEN = 30_000;
 
     private final Settings settings;
-    private final ProcessShare host;
-    private final Map<NodeId, Identity> identities = new TreeMap<>();
+    private final HostContext host;
+    private final Map<NodeId, NodeIdentity> identities = new TreeMap<>();
     private final Map<NodeId, Server> running = new TreeMap<>();
 
     /**
@@ -54,7 +54,7 @@ public final class LocalCluster {
      * @param host its cores and memory are shared among the nodes
      * @throws StartException where no free ports for peers are found
      */
-    public LocalCluster(int nodes, int httpPort, Path data, Settings settings, ProcessShare host)
+    public LocalCluster(int nodes, int httpPort, Path data, Settings settings, HostContext host)
             throws StartException {
         this.settings = settings;
         this.host = host.sharedBy(nodes);
@@ -70,7 +70,7 @@ public final class LocalCluster {
             HostPort peer = new HostPort(LOOPBACK, ports.get(i));
             identities.put(
                     id,
-                    new Identity(
+                    new NodeIdentity(
                             id,
                             data.resolve(id.value()),
                             http,
@@ -145,7 +145,7 @@ public final class LocalCluster {
         }
     }
 
-    private Server start(Identity identity) throws StartException {
+    private Server start(NodeIdentity identity) throws StartException {
         Server server = Server.start(identity, settings, host.with(_ -> stopSoon(identity.id())));
         synchronized (running) {
             running.put(identity.id(), server);
@@ -237,7 +237,7 @@ public final class LocalCluster {
 
     /** Starts a node that does not run, and waits until it serves. */
     public void start(NodeId id) throws StartException, InterruptedException {
-        Identity identity = identities.get(id);
+        NodeIdentity identity = identities.get(id);
         if (identity != null && running(id) == null) {
             start(identity).awaitReady();
         }

@@ -5,15 +5,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import coterie.consensus.Snapshot;
 import coterie.http.admin.BackupSource;
 import coterie.http.admin.RepairStatus;
-import coterie.http.edge.Gate;
-import coterie.replication.agreed.AgreedState;
+import coterie.http.edge.ReadinessGate;
+import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.cluster.ClusterView;
 import coterie.ring.ClusterId;
 import coterie.ring.Key;
 import coterie.ring.Ring;
 import coterie.ring.Target;
 import coterie.storage.StoredRecord;
-import coterie.storage.lmdb.FolderImage;
+import coterie.storage.lmdb.DirectorySnapshot;
 import java.io.IOException;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -27,10 +27,10 @@ record NodeBackups(
         ClusterId founded,
         ClusterView cluster,
         Storage storage,
-        AgreementParts metadataLog,
+        MetadataLogService metadataLog,
         RepairStatus repair,
-        CollectionMark mark,
-        Gate gate)
+        PurgeWatermark mark,
+        ReadinessGate gate)
         implements BackupSource {
 
     @Override
@@ -40,7 +40,7 @@ record NodeBackups(
         RepairStatus.Comparisons compared = await(repair::comparisons);
         String ring = ringOf(cluster.agreed());
         Snapshot agreed = await(metadataLog::present);
-        try (FolderImage image = storage.image()) {
+        try (DirectorySnapshot image = storage.image()) {
             if (ring.isEmpty() || !ring.equals(ringOf(cluster.agreed()))) {
                 throw new IOException(
                         "the ring is changing, so the backups of its members would be inconsistent;"
@@ -69,7 +69,7 @@ record NodeBackups(
     private static <T> T await(Consumer<Consumer<T>> request) {
         CompletableFuture<T> answer = new CompletableFuture<>();
         request.accept(answer::complete);
-        return answer.orTimeout(Steps.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).join();
+        return answer.orTimeout(LifecycleSteps.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).join();
     }
 
     @Override
@@ -86,7 +86,7 @@ record NodeBackups(
     }
 
     /** The epoch would not do: it goes on whenever a disk is replaced, too. */
-    private String ringOf(AgreedState agreed) {
+    private String ringOf(ClusterMetadata agreed) {
         if (agreed.membership().undertaking() != null
                 || agreed.membership().dropping().containsKey(cluster.self())) {
             return "";

@@ -2,11 +2,11 @@ package coterie.server;
 
 import coterie.config.Configuration;
 import coterie.config.FileProblem;
-import coterie.config.Identity;
+import coterie.config.NodeIdentity;
 import coterie.config.SecuritySettings;
-import coterie.replication.agreed.AgreedState;
-import coterie.replication.vertx.PeerGuard;
-import coterie.security.CertificateRenewal;
+import coterie.replication.agreed.ClusterMetadata;
+import coterie.replication.vertx.PeerAuthenticator;
+import coterie.security.CertificateReloader;
 import coterie.security.Certificates;
 import coterie.telemetry.Meters;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -23,15 +23,15 @@ final class NodeSecurity {
 
     private static final Logger LOG = LoggerFactory.getLogger(NodeSecurity.class);
 
-    private final @Nullable CertificateRenewal certificates;
-    private final PeerGuard guard;
+    private final @Nullable CertificateReloader certificates;
+    private final PeerAuthenticator guard;
     private final boolean needsTokens;
 
-    NodeSecurity(Identity identity, SecuritySettings settings) throws StartException {
+    NodeSecurity(NodeIdentity identity, SecuritySettings settings) throws StartException {
         Certificates.Source source = settings.tls();
         try {
             this.certificates =
-                    source == null ? null : new CertificateRenewal(source, identity.id());
+                    source == null ? null : new CertificateReloader(source, identity.id());
         } catch (IOException e) {
             throw new StartException(
                     "the certificate of "
@@ -41,7 +41,7 @@ final class NodeSecurity {
                     e);
         }
         this.guard =
-                new PeerGuard(
+                new PeerAuthenticator(
                         certificates == null ? null : certificates::forPeers,
                         settings.secrets().lines(),
                         settings.rollout());
@@ -49,7 +49,7 @@ final class NodeSecurity {
                 Configuration.isExposed(identity.http()) && settings.rootTokens().isEmpty();
     }
 
-    PeerGuard guard() {
+    PeerAuthenticator guard() {
         return guard;
     }
 
@@ -66,16 +66,16 @@ final class NodeSecurity {
     }
 
     /** From now on renewed certificates are taken up, until Vert.x is closed. */
-    void start(Vertx vertx, HttpSide http, AgreedState agreed) {
+    void start(Vertx vertx, HttpListener http, ClusterMetadata agreed) {
         if (needsTokens && agreed.credentials().isEmpty()) {
             LOG.warn(
                     "anybody who can reach the HTTP port has full access until 'coterie token"
                             + " create' creates an access token");
         }
-        CertificateRenewal renewal = certificates;
+        CertificateReloader renewal = certificates;
         if (renewal != null) {
             vertx.setPeriodic(
-                    CertificateRenewal.INTERVAL.toMillis(),
+                    CertificateReloader.INTERVAL.toMillis(),
                     _ ->
                             vertx.executeBlocking(renewal::renew)
                                     .compose(isRenewed ->

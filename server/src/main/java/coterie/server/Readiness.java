@@ -1,10 +1,10 @@
 package coterie.server;
 
-import coterie.http.edge.Gate;
+import coterie.http.edge.ReadinessGate;
 import coterie.replication.Node;
 import coterie.replication.vertx.PeerStatus;
 import coterie.replication.vertx.PeerTransport;
-import coterie.replication.vertx.RefusalReason;
+import coterie.replication.vertx.RejectionReason;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -38,8 +38,8 @@ final class Readiness {
 
     private final Node node;
     private final PeerTransport transport;
-    private final Gate gate;
-    private final Farewells farewells;
+    private final ReadinessGate gate;
+    private final RemovalWatcher farewells;
     private final boolean bootstraps;
     private final long startedNanos = System.nanoTime();
 
@@ -49,8 +49,8 @@ final class Readiness {
     Readiness(
             Node node,
             PeerTransport transport,
-            Gate gate,
-            Farewells farewells,
+            ReadinessGate gate,
+            RemovalWatcher farewells,
             boolean bootstraps) {
         this.node = node;
         this.transport = transport;
@@ -70,7 +70,7 @@ final class Readiness {
             PeerStatus rejects = rejecting(peers);
             if (rejects != null) {
                 gate.stayClosed("the node is starting: " + rejects.rejectionDetail());
-                if (rejects.rejection() == RefusalReason.RUNS_TWICE
+                if (rejects.rejection() == RejectionReason.RUNS_TWICE
                         && hasWaited(DUPLICATE_TIMEOUT)) {
                     farewells.runsTwice(rejects.id(), rejects.rejectionDetail());
                 }

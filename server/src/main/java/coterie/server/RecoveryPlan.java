@@ -1,8 +1,8 @@
 package coterie.server;
 
 import coterie.consensus.Generation;
-import coterie.replication.agreed.AgreedState;
-import coterie.replication.cluster.Recollection;
+import coterie.replication.agreed.ClusterMetadata;
+import coterie.replication.cluster.StoredLogSummary;
 import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
@@ -49,7 +49,7 @@ public record RecoveryPlan(
      */
     static RecoveryPlan of(List<Survivor> survivors) throws StartException {
         Survivor longest = longest(survivors);
-        AgreedState state = longest.knows().state();
+        ClusterMetadata state = longest.knows().state();
         if (state == null) {
             throw new StartException("none of these nodes has cluster metadata");
         }
@@ -104,7 +104,7 @@ public record RecoveryPlan(
     /** A majority of the voters needs no recovery, and would be split from the rest by one. */
     private static void rejectIfTheyAgree(List<Survivor> survivors, Survivor longest)
             throws StartException {
-        Recollection knows = longest.knows();
+        StoredLogSummary knows = longest.knows();
         int votes = 0;
         for (Survivor survivor : survivors) {
             boolean isOfThese =

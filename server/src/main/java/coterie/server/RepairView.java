@@ -3,12 +3,12 @@ package coterie.server;
 import coterie.http.admin.RepairStatus;
 import coterie.replication.Node;
 import coterie.replication.repair.AntiEntropyStatus;
-import coterie.replication.repair.PeerExchange;
+import coterie.replication.repair.PeerRepairStatus;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.HintCount;
 import coterie.storage.Mailbox;
-import coterie.storage.Owed;
+import coterie.storage.PendingRepair;
 import coterie.storage.ShardMap;
 import coterie.storage.StorageEngine;
 import coterie.storage.merkle.TreeQuery;
@@ -54,8 +54,8 @@ final class RepairView implements RepairStatus {
     }
 
     @Override
-    public SortedSet<Owed> owed() {
-        SortedSet<Owed> all = new TreeSet<>();
+    public SortedSet<PendingRepair> owed() {
+        SortedSet<PendingRepair> all = new TreeSet<>();
         engines.forEach(engine -> all.addAll(engine.owed().keySet()));
         return all;
     }
@@ -85,9 +85,9 @@ final class RepairView implements RepairStatus {
         node.exchanges(exchanges -> withTrees(exchanges, listener));
     }
 
-    private void withTrees(List<PeerExchange> exchanges, Consumer<Comparisons> listener) {
+    private void withTrees(List<PeerRepairStatus> exchanges, Consumer<Comparisons> listener) {
         List<PartitionId> partitions =
-                exchanges.stream().map(PeerExchange::partition).distinct().toList();
+                exchanges.stream().map(PeerRepairStatus::partition).distinct().toList();
         if (partitions.isEmpty()) {
             listener.accept(new Comparisons(exchanges, 0, 0));
             return;

@@ -5,13 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import coterie.config.FileProblem;
 import coterie.consensus.Snapshot;
 import coterie.http.admin.BackupSource;
-import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.agreed.Command;
-import coterie.replication.cluster.Founding;
+import coterie.replication.cluster.BootstrapSnapshot;
 import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
-import coterie.storage.lmdb.ClaimedFolder;
+import coterie.storage.lmdb.LockedDirectory;
 import coterie.storage.lmdb.RestoreTarget;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -118,7 +118,7 @@ public final class Restore {
         BackupFile newest = newest(backups);
         SortedMap<String, BackupFile> byNode = new TreeMap<>();
         backups.forEach(backup -> byNode.put(backup.manifest().node(), backup));
-        AgreedState was = newest.agreed();
+        ClusterMetadata was = newest.agreed();
         if (!was.membership().states().containsKey(node)) {
             throw new IOException(
                     node + " is not one of the members " + was.membership().states().keySet());
@@ -135,8 +135,8 @@ public final class Restore {
                                         UUID.nameUUIDFromBytes(all.getBytes(UTF_8))
                                                 .getMostSignificantBits()));
         Epoch epoch = new Epoch(was.membership().epoch().value() + EPOCHS_SKIPPED);
-        AgreedState fromScratch =
-                new AgreedState(
+        ClusterMetadata fromScratch =
+                new ClusterMetadata(
                                 was.membership(),
                                 was.addresses(),
                                 was.buckets(),
@@ -144,13 +144,13 @@ public final class Restore {
                                 was.strong(),
                                 was.credentials(),
                                 was.lease())
-                        .apply(new Command.GoOn(epoch))
+                        .apply(new Command.NewGeneration(epoch))
                         .state();
         write(
                 byNode.getOrDefault(node.value(), newest),
                 id,
                 node,
-                Founding.snapshot(fromScratch, VOTERS),
+                BootstrapSnapshot.snapshot(fromScratch, VOTERS),
                 false,
                 directory);
         return id;
@@ -185,7 +185,7 @@ public final class Restore {
     /** What an operator has to know who restores a whole cluster from these. */
     public static List<String> warnings(List<BackupFile> backups) {
         List<String> warnings = new ArrayList<>();
-        AgreedState agreed = Collections.max(backups, BY_AGREEMENT).agreed();
+        ClusterMetadata agreed = Collections.max(backups, BY_AGREEMENT).agreed();
         Set<NodeId> lacking = new TreeSet<>(agreed.membership().states().keySet());
         backups.forEach(backup -> lacking.remove(new NodeId(backup.manifest().node())));
         if (!lacking.isEmpty()) {
@@ -231,7 +231,7 @@ public final class Restore {
             backup.check();
         }
         try (RestoreTarget _ = RestoreTarget.begin(directory);
-                ClaimedFolder claimed = ClaimedFolder.claim(directory)) {
+                LockedDirectory claimed = LockedDirectory.claim(directory)) {
             for (int next = 0; isOwn && next < manifest.shards(); next++) {
                 int shard = next;
                 backup.readShard(
@@ -244,7 +244,8 @@ public final class Restore {
                             }
                         });
             }
-            claimed.metadataLog().write(AgreementFile.encode(BackupFile.withoutVotes(metadataLog)));
+            claimed.metadataLog()
+                    .write(MetadataLogFile.encode(BackupFile.withoutVotes(metadataLog)));
             claimed.label(founded, node, manifest.shards(), manifest.release());
         }
     }

@@ -1,18 +1,18 @@
 package coterie.server;
 
-import coterie.advice.Sampler;
-import coterie.config.Identity;
+import coterie.advice.WriteSampler;
+import coterie.config.NodeIdentity;
 import coterie.config.Settings;
 import coterie.http.HttpApi;
-import coterie.http.edge.Gate;
+import coterie.http.edge.ReadinessGate;
 import coterie.replication.Node;
-import coterie.replication.agreed.Address;
+import coterie.replication.agreed.MemberAddress;
 import coterie.replication.api.KeyValueStore;
 import coterie.replication.api.StrongKeys;
-import coterie.replication.cluster.Admission;
 import coterie.replication.cluster.DiskRegistry;
-import coterie.replication.cluster.JoinAnswer;
 import coterie.replication.cluster.JoinCodec;
+import coterie.replication.cluster.JoinHandler;
+import coterie.replication.cluster.JoinResponse;
 import coterie.replication.shard.ShardParts;
 import coterie.replication.vertx.PeerSettings;
 import coterie.replication.vertx.PeerTransport;
@@ -21,7 +21,7 @@ import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
 import coterie.storage.Mailbox;
 import coterie.storage.StorageEngine;
-import coterie.storage.lmdb.ClaimedFolder;
+import coterie.storage.lmdb.LockedDirectory;
 import coterie.telemetry.Spans;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -48,33 +48,33 @@ public final class Server {
 
     private static final Logger LOG = LoggerFactory.getLogger(Server.class);
 
-    private final Identity identity;
+    private final NodeIdentity identity;
     private final Settings settings;
-    private final Wires wires;
+    private final TransportInterceptor wires;
     private final Vertx vertx;
     private final PeerTransport transport;
     private final ShardStores stores;
-    private final AgreementParts metadataLog;
+    private final MetadataLogService metadataLog;
     private final LivesFile lives;
     private final Node node;
     private final DiskRegistry disks;
-    private final Admission admission;
-    private final Farewells farewells;
-    private final HttpSide http;
+    private final JoinHandler admission;
+    private final RemovalWatcher farewells;
+    private final HttpListener http;
     private final JvmGcMetrics collections;
-    private final Gate gate = new Gate("the node is starting");
+    private final ReadinessGate gate = new ReadinessGate("the node is starting");
     private final Readiness readiness;
     private final boolean isFirst;
     private final NodeSecurity security;
-    private final CollectionMark collected;
+    private final PurgeWatermark collected;
     private final @Nullable Spans spans;
 
     private Server(
-            Identity identity,
+            NodeIdentity identity,
             Settings settings,
             Storage storage,
-            Beginning beginning,
-            ProcessShare host,
+            Bootstrap beginning,
+            HostContext host,
             NodeSecurity security,
             Vertx vertx)
             throws StartException {
@@ -83,8 +83,8 @@ public final class Server {
         this.settings = settings;
         this.isFirst = beginning.isFirst();
         ClusterId clusterId = beginning.cluster();
-        AgreementFile.Content found = beginning.metadataLog();
-        Address own = OwnAddress.of(identity, found, storage.address());
+        MetadataLogFile.Content found = beginning.metadataLog();
+        MemberAddress own = AdvertisedAddress.of(identity, found, storage.address());
         long life = new SecureRandom().nextLong(1, Long.MAX_VALUE);
         this.vertx = vertx;
         this.transport =
@@ -96,7 +96,7 @@ public final class Server {
         this.stores = new ShardStores(storage, identity.data(), transport.shards(), host.version());
         PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
         this.metadataLog =
-                new AgreementParts(
+                new MetadataLogService(
                         identity,
                         own,
                         storage,
@@ -105,7 +105,7 @@ public final class Server {
                         registry,
                         settings.holdsUpgrade());
         this.collected =
-                new CollectionMark(
+                new PurgeWatermark(
                         storage.collected(),
                         settings.tombstonesMinAge(),
                         transport.shards().getFirst());
@@ -113,9 +113,9 @@ public final class Server {
         this.wires = host.wires();
         this.node = node(registry);
         this.disks = metadataLog.diskRegistry(settings.strongCopies());
-        this.admission = new Admission(clusterId, node, node, metadataLog::present);
+        this.admission = new JoinHandler(clusterId, node, node, metadataLog::present);
         this.farewells =
-                new Farewells(
+                new RemovalWatcher(
                         node,
                         transport,
                         metadataLog.metadataLog(),
@@ -123,12 +123,12 @@ public final class Server {
                         gate,
                         host.farewell());
         this.readiness = new Readiness(node, transport, gate, farewells, beginning.bootstraps());
-        Events.show(transport, registry);
-        this.collections = Events.showProcess(registry);
+        NodeMetrics.show(transport, registry);
+        this.collections = NodeMetrics.showProcess(registry);
         security.show(registry);
         this.spans = Spans.of(settings.telemetry(), identity.id());
         this.http =
-                new HttpSide(
+                new HttpListener(
                         HttpApi.create(vertx, apiParts(clusterId, storage, registry)),
                         security.forClients());
     }
@@ -140,7 +140,7 @@ public final class Server {
                         node,
                         stores.engines(),
                         transport.shards().stream().<Mailbox>map(ShardLoop::mailbox).toList());
-        Sampler sampler = new Sampler(node, node, System::nanoTime);
+        WriteSampler sampler = new WriteSampler(node, node, System::nanoTime);
         return new HttpApi.Parts(
                 sampler,
                 node,
@@ -166,21 +166,21 @@ public final class Server {
      *
      * @throws StartException where a port is taken, or whatever else is in the way
      */
-    public static Server start(Identity identity, Settings settings, ProcessShare host)
+    public static Server start(NodeIdentity identity, Settings settings, HostContext host)
             throws StartException {
-        Identity served = ChosenPort.in(identity);
+        NodeIdentity served = EphemeralPort.in(identity);
         NodeSecurity security = new NodeSecurity(served, settings.security());
-        ClaimedFolder directory = LmdbStorage.claim(served);
-        Beginning beginning;
+        LockedDirectory directory = LmdbStorage.claim(served);
+        Bootstrap beginning;
         Storage storage;
         try {
-            beginning = Beginning.of(served, settings, directory, security.guard());
+            beginning = Bootstrap.of(served, settings, directory, security.guard());
             storage = LmdbStorage.open(directory, beginning, served, settings, host);
         } catch (StartException | RuntimeException e) {
             LmdbStorage.giveBack(directory);
             throw e;
         }
-        Vertx vertx = Loops.vertx(Math.max(1, Math.min(storage.shards(), host.cores())));
+        Vertx vertx = EventLoops.vertx(Math.max(1, Math.min(storage.shards(), host.cores())));
         Server server = null;
         try {
             server = new Server(served, settings, storage, beginning, host, security, vertx);
@@ -189,7 +189,7 @@ public final class Server {
         } catch (StartException | RuntimeException e) {
             if (server == null) {
                 storage.abandon();
-                Steps.quietly(vertx.close());
+                LifecycleSteps.quietly(vertx.close());
             } else {
                 server.kill();
             }
@@ -201,11 +201,11 @@ public final class Server {
         // Before any peer is heard, since one may tell that this directory is an old copy.
         node.findDisk(disks);
         List<ShardLoop> loops = transport.shards();
-        int httpServers = Math.min(loops.size(), Loops.count(vertx));
-        Steps.await(
+        int httpServers = Math.min(loops.size(), EventLoops.count(vertx));
+        LifecycleSteps.await(
                 http.listen(identity.http(), loops, httpServers),
                 "cannot listen for clients at " + identity.http());
-        Steps.await(
+        LifecycleSteps.await(
                 transport.start(
                         wires.hearing(identity.id(), farewells),
                         stores::incarnations,
@@ -224,7 +224,7 @@ public final class Server {
     /** What an operator says now of where members are may be newer than what was agreed on. */
     private void lookForMembers() {
         identity.cluster().forEach(transport::mayBeAt);
-        Identity.Join join = identity.join();
+        NodeIdentity.Join join = identity.join();
         if (join != null) {
             node.agreed()
                     .membership()
@@ -239,7 +239,7 @@ public final class Server {
         admission.asked(
                 request,
                 said -> {
-                    if (said instanceof JoinAnswer.Refused rejected) {
+                    if (said instanceof JoinResponse.Refused rejected) {
                         LOG.info("rejected the join of {}: {}", remote, rejected.detail());
                     }
                     answer.accept(JoinCodec.encode(said));
@@ -247,7 +247,7 @@ public final class Server {
     }
 
     private PeerSettings peerSettings(
-            ClusterId clusterId, AgreementFile.Content found, Address own, long life) {
+            ClusterId clusterId, MetadataLogFile.Content found, MemberAddress own, long life) {
         return new PeerSettings(
                 clusterId,
                 identity.id(),
@@ -263,7 +263,7 @@ public final class Server {
     }
 
     private Node node(PrometheusMeterRegistry registry) {
-        Events events = new Events(registry, collected);
+        NodeMetrics events = new NodeMetrics(registry, collected);
         List<ShardParts> parts = new ArrayList<>();
         List<StorageEngine> engines = stores.engines();
         for (ShardLoop loop : transport.shards()) {
@@ -326,12 +326,12 @@ public final class Server {
     public boolean stop() throws InterruptedException {
         gate.drain();
         http.drain();
-        Steps.quietly(http.shutdown(Duration.ofMillis(500)));
-        Steps.quietly(transport.close());
+        LifecycleSteps.quietly(http.shutdown(Duration.ofMillis(500)));
+        LifecycleSteps.quietly(transport.close());
         metadataLog.abandon();
         lives.abandon();
         collected.abandon();
-        boolean clean = stores.close(Steps.TIMEOUT);
+        boolean clean = stores.close(LifecycleSteps.TIMEOUT);
         endThreads();
         return clean;
     }
@@ -345,12 +345,12 @@ public final class Server {
         lives.abandon();
         collected.abandon();
         stores.abandon();
-        Steps.quietly(aborted);
+        LifecycleSteps.quietly(aborted);
         endThreads();
     }
 
     private void endThreads() {
-        Steps.quietly(vertx.close());
+        LifecycleSteps.quietly(vertx.close());
         collections.close();
         if (spans != null) {
             spans.close();

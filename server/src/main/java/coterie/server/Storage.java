@@ -2,8 +2,8 @@ package coterie.server;
 
 import coterie.storage.Mailbox;
 import coterie.storage.StorageEngine;
+import coterie.storage.lmdb.DirectorySnapshot;
 import coterie.storage.lmdb.DurableFile;
-import coterie.storage.lmdb.FolderImage;
 import java.io.IOException;
 import java.util.SortedSet;
 
@@ -19,7 +19,7 @@ interface Storage {
     /** The file for what this node remembers of its own lives and of other members'. */
     DurableFile lives();
 
-    /** See {@link coterie.storage.lmdb.DataFolder#fileIdentity}. */
+    /** See {@link coterie.storage.lmdb.DataDirectory#fileIdentity}. */
     long fileIdentity() throws StartException;
 
     /** The file for where this node was found at its last start. */
@@ -35,7 +35,7 @@ interface Storage {
     DurableFile collected();
 
     /** All shards as they are now. */
-    FolderImage image() throws IOException;
+    DirectorySnapshot image() throws IOException;
 
     /** The buckets that have records, or listed cells. */
     SortedSet<String> buckets(boolean ofCells) throws IOException;

@@ -1,7 +1,7 @@
 package coterie.server;
 
-import coterie.replication.agreed.AgreedState;
-import coterie.replication.cluster.Recollection;
+import coterie.replication.agreed.ClusterMetadata;
+import coterie.replication.cluster.StoredLogSummary;
 import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
 import java.nio.file.Path;
@@ -17,11 +17,11 @@ import java.nio.file.Path;
  * @param knows its state of the metadata log
  */
 public record Survivor(
-        ClusterId cluster, NodeId node, Path path, boolean isHere, Recollection knows) {
+        ClusterId cluster, NodeId node, Path path, boolean isHere, StoredLogSummary knows) {
 
     /** The id by which its cluster is known: its own one, or that of its founding until then. */
     ClusterId knownAs() {
-        AgreedState state = knows.state();
+        ClusterMetadata state = knows.state();
         ClusterId own = state == null ? null : state.id();
         return own == null ? cluster : own;
     }

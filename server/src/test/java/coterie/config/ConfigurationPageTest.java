@@ -3,7 +3,7 @@ package coterie.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import coterie.manual.Page;
+import coterie.manual.ManualPage;
 import coterie.text.Quantities;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class ConfigurationPageTest {
 
-    private static final Page PAGE = Page.named("configuration");
+    private static final ManualPage PAGE = ManualPage.named("configuration");
 
     private static List<String> settings(Setting.Topic topic) {
         List<String> lines = new ArrayList<>();

@@ -114,7 +114,7 @@ class SettingsTest {
                 hints: { enabled: True }
                 limits: { siblings: 1_0 }
                 """;
-        Identity identity = Identity.from(file(yaml));
+        NodeIdentity identity = NodeIdentity.from(file(yaml));
         assertThat(identity.id()).isEqualTo(new NodeId("007"));
         assertThat(identity.data()).isEqualTo(Path.of("1_000"));
         assertThat(identity.zone()).isEqualTo("no");
@@ -139,7 +139,8 @@ class SettingsTest {
                 "+1"
             })
     void aZoneIsCalledWhatTheFileSays(String zone) throws IOException {
-        Identity identity = Identity.from(file("id: n1\ndata: d\npeer: h:1\nzone: " + zone + "\n"));
+        NodeIdentity identity =
+                NodeIdentity.from(file("id: n1\ndata: d\npeer: h:1\nzone: " + zone + "\n"));
         assertThat(identity.zone()).isEqualTo(zone);
     }
 
@@ -211,20 +212,20 @@ class SettingsTest {
     }
 
     private static void assertNoIdentity(SettingSources sources, String... parts) {
-        assertThatThrownBy(() -> Identity.from(sources))
+        assertThatThrownBy(() -> NodeIdentity.from(sources))
                 .isInstanceOf(InvalidSettingException.class)
                 .satisfies(e -> assertThat(e.getMessage()).contains(parts));
     }
 
     @Test
     void aNodeKnowsItsInitialMembers() throws IOException {
-        Identity identity = Identity.from(serve("n1=127.0.0.1:7101,n2=[::1]:7102"));
+        NodeIdentity identity = NodeIdentity.from(serve("n1=127.0.0.1:7101,n2=[::1]:7102"));
         assertThat(identity.cluster()).containsOnlyKeys(new NodeId("n1"), new NodeId("n2"));
         assertThat(identity.peer()).hasToString("127.0.0.1:7101");
         assertThat(identity.http()).hasToString("127.0.0.1:8101");
 
         String yaml = "id: n1\ndata: d\ncluster:\n  n1: localhost:7101\n  n2: localhost:7102\n";
-        assertThat(Identity.from(file(yaml)).cluster()).hasSize(2);
+        assertThat(NodeIdentity.from(file(yaml)).cluster()).hasSize(2);
     }
 
     private static SettingSources joins(String contact) {
@@ -237,14 +238,14 @@ class SettingsTest {
     @Test
     void aNodeKnowsWhomToAskAndAsWhatItJoins() throws IOException {
         HostPort contact = new HostPort("127.0.0.1", 7101);
-        assertThat(Identity.from(joins("127.0.0.1:7101")).join())
-                .isEqualTo(new Identity.Join(contact, false, null));
-        assertThat(Identity.from(joins("127.0.0.1:7101").flag(Setting.STANDBY, "true")).join())
-                .isEqualTo(new Identity.Join(contact, true, null));
+        assertThat(NodeIdentity.from(joins("127.0.0.1:7101")).join())
+                .isEqualTo(new NodeIdentity.Join(contact, false, null));
+        assertThat(NodeIdentity.from(joins("127.0.0.1:7101").flag(Setting.STANDBY, "true")).join())
+                .isEqualTo(new NodeIdentity.Join(contact, true, null));
         String yaml = "id: n4\ndata: d\npeer: h:1\njoin: 127.0.0.1:7101\nreplace: n2\n";
-        assertThat(Identity.from(file(yaml)).join())
-                .isEqualTo(new Identity.Join(contact, false, new NodeId("n2")));
-        assertThat(Identity.from(serve("n1=127.0.0.1:7101")).join()).isNull();
+        assertThat(NodeIdentity.from(file(yaml)).join())
+                .isEqualTo(new NodeIdentity.Join(contact, false, new NodeId("n2")));
+        assertThat(NodeIdentity.from(serve("n1=127.0.0.1:7101")).join()).isNull();
     }
 
     @Test

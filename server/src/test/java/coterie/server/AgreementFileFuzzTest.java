@@ -22,10 +22,10 @@ class AgreementFileFuzzTest {
         NodeId node = new NodeId("n1");
         Snapshot log = Snapshot.initial(Voters.initial(List.of(node)), Bytes.copyOf(new byte[3]));
         byte[] sound =
-                AgreementFile.encode(
-                        new AgreementFile.Content(
+                MetadataLogFile.encode(
+                        new MetadataLogFile.Content(
                                 new TreeMap<>(Map.of(node, new HostPort("::1", 1))),
                                 PaxosLog.begin(log, new SplittableRandom(1))));
-        Fuzz.bytes(_ -> sound, AgreementFile::decode, MalformedException.class);
+        Fuzz.bytes(_ -> sound, MetadataLogFile::decode, MalformedException.class);
     }
 }

@@ -3,16 +3,16 @@ package coterie.server;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.agreed.AgreedState;
-import coterie.replication.cluster.Founding;
+import coterie.replication.agreed.ClusterMetadata;
+import coterie.replication.cluster.BootstrapSnapshot;
 import coterie.replication.register.Ballot;
 import coterie.replication.register.Intent;
-import coterie.replication.register.Memory;
 import coterie.replication.register.PartitionState;
 import coterie.replication.register.Receipts;
+import coterie.replication.register.RecentWrites;
 import coterie.replication.register.Register;
 import coterie.replication.register.RegisterCodec;
-import coterie.replication.register.State;
+import coterie.replication.register.RegisterState;
 import coterie.replication.register.Version;
 import coterie.ring.Key;
 import coterie.ring.Member;
@@ -26,7 +26,7 @@ import coterie.storage.codec.HintCodec;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.Output;
 import coterie.storage.codec.RecordCodec;
-import coterie.storage.table.Table;
+import coterie.storage.table.ShardTable;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
@@ -52,14 +52,14 @@ class BackupReaderTest {
 
     private static final PartitionId PARTITION = PartitionId.of(0);
     private static final NodeId N2 = new NodeId("n2");
-    private static final AgreedState AGREED =
-            AgreedState.initial(
+    private static final ClusterMetadata AGREED =
+            ClusterMetadata.initial(
                     Ring.initial(List.of(Member.of(new NodeId("n1")), Member.of(N2)), 8));
 
     @TempDir private Path directory;
 
     @SuppressWarnings("ArrayRecordComponent") // compared by nobody
-    private record Row(Table table, byte[] key, byte[] value) {}
+    private record Row(ShardTable table, byte[] key, byte[] value) {}
 
     private BackupFile backup(String node, Row... rows) throws IOException {
         Path file = directory.resolve(node + ".zip");
@@ -80,7 +80,7 @@ class BackupReaderTest {
         }
         BackupFile.Manifest manifest =
                 new BackupFile.Manifest(1, "founded", node, 1, 2, "ring", 0, 0);
-        return new BackupFile(file, manifest, Founding.snapshot(AGREED, 3), AGREED);
+        return new BackupFile(file, manifest, BootstrapSnapshot.snapshot(AGREED, 3), AGREED);
     }
 
     private static List<String> read(BackupFile... backups) throws IOException {
@@ -122,7 +122,8 @@ class BackupReaderTest {
     private static Row record(String name, long actor) {
         Output value = new Output();
         RecordCodec.encode(value, writtenBy(actor));
-        return new Row(Table.RECORDS, KeyCodec.recordKey(PARTITION, key(name)), value.toBytes());
+        return new Row(
+                ShardTable.RECORDS, KeyCodec.recordKey(PARTITION, key(name)), value.toBytes());
     }
 
     private static Row hint(String name, long actor) {
@@ -130,7 +131,7 @@ class BackupReaderTest {
         KeyCodec.encodeHintKey(key, N2, key(name));
         Output value = new Output();
         HintCodec.encode(value, new Hint(writtenBy(actor), true, 0, 1));
-        return new Row(Table.HINTS, key.toBytes(), value.toBytes());
+        return new Row(ShardTable.HINTS, key.toBytes(), value.toBytes());
     }
 
     private static Row corrupt(Row row) {
@@ -142,17 +143,17 @@ class BackupReaderTest {
         Output value = new Output();
         value.u64(1);
         RegisterCodec.encode(value, PartitionState.initial(since, PartitionState.Part.MEMBER));
-        return new Row(Table.CELLS, new byte[2], CellCodec.encode(value.toBytes()));
+        return new Row(ShardTable.CELLS, new byte[2], CellCodec.encode(value.toBytes()));
     }
 
     private static Row cell(Key key, long round, Content content, @Nullable Intent intent) {
         Ballot ballot = new Ballot(1, round, 1);
-        State state =
-                new State(
+        RegisterState state =
+                new RegisterState(
                         new Version(1, round),
                         content,
                         null,
-                        new Memory(List.of(), Ballot.NONE),
+                        new RecentWrites(List.of(), Ballot.NONE),
                         Receipts.NONE,
                         intent);
         Output value = new Output();
@@ -160,7 +161,9 @@ class BackupReaderTest {
         RegisterCodec.encode(
                 value, new Register(1, ballot, ballot, true, Register.Knowledge.WHOLE, state));
         return new Row(
-                Table.CELLS, KeyCodec.recordKey(PARTITION, key), CellCodec.encode(value.toBytes()));
+                ShardTable.CELLS,
+                KeyCodec.recordKey(PARTITION, key),
+                CellCodec.encode(value.toBytes()));
     }
 
     private static Row held(String name, Version attempt) {

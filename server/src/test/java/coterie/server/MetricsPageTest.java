@@ -3,7 +3,7 @@ package coterie.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.config.Settings;
-import coterie.manual.Page;
+import coterie.manual.ManualPage;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** {@code docs/metrics.md} names each metric of a running node, and no other. */
 class MetricsPageTest {
 
-    private static final Page PAGE = Page.named("metrics");
+    private static final ManualPage PAGE = ManualPage.named("metrics");
     private static final Pattern HEAD = Pattern.compile("# (HELP|TYPE) (\\S+) ?(.*)");
     private static final Pattern SAMPLE = Pattern.compile("([a-z_0-9]+)(?:\\{(.*)})? \\S+");
     private static final Pattern LABEL = Pattern.compile("(\\w+)=\"([^\"]*)\"");
@@ -43,8 +43,8 @@ class MetricsPageTest {
 
     @BeforeAll
     static void readMetrics() throws Exception {
-        ProcessShare host =
-                new ProcessShare(
+        HostContext host =
+                new HostContext(
                         1,
                         "test",
                         broken -> {
@@ -95,7 +95,7 @@ class MetricsPageTest {
         Map<String, List<String>> rows = new TreeMap<>();
         PAGE.rows(heading)
                 .forEach(row ->
-                        assertThat(rows.put(Page.code(row.getFirst()).iterator().next(), row))
+                        assertThat(rows.put(ManualPage.code(row.getFirst()).iterator().next(), row))
                                 .isNull());
         return rows;
     }
@@ -124,7 +124,7 @@ class MetricsPageTest {
     void thePageNamesEachMetricOfTheProcess() {
         Set<String> ofProcess = new TreeSet<>(METRICS.keySet());
         ofProcess.removeIf(name -> name.startsWith("coterie_"));
-        assertThat(Page.code(String.join(" ", PAGE.section("## Process metrics"))))
+        assertThat(ManualPage.code(String.join(" ", PAGE.section("## Process metrics"))))
                 .containsAll(ofProcess);
     }
 
@@ -134,7 +134,7 @@ class MetricsPageTest {
         assertThat(rows("## Consensus events").keySet())
                 .isEqualTo(values("coterie_consensus_events_total", "event"));
         Map<String, Set<String>> ofPage = new TreeMap<>();
-        rows("## Labels").forEach((label, row) -> ofPage.put(label, Page.code(row.get(1))));
+        rows("## Labels").forEach((label, row) -> ofPage.put(label, ManualPage.code(row.get(1))));
         for (String label : List.of("method", "status")) {
             assertThat(ofPage.get(label)).isEqualTo(values("coterie_http_requests_seconds", label));
         }

@@ -3,7 +3,7 @@ package coterie.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.http.admin.RepairStatus;
-import coterie.replication.Troupe;
+import coterie.replication.ScriptedCluster;
 import coterie.storage.StorageEngine;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,7 +13,7 @@ class RepairViewTest {
 
     @Test
     void aShardThatHasStoppedHasNoTrustedTreeAndEndsNoNode() {
-        Troupe troupe = new Troupe(3, 8);
+        ScriptedCluster troupe = new ScriptedCluster(3, 8);
         troupe.pass(50);
         StorageEngine engine = troupe.engine("n1");
         engine.close(() -> {});

@@ -3,16 +3,16 @@ package coterie.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.consensus.member.DurableState;
-import coterie.replication.agreed.AgreedState;
-import coterie.replication.cluster.Agreement;
-import coterie.replication.cluster.AgreementListener;
-import coterie.replication.cluster.Founding;
+import coterie.replication.agreed.ClusterMetadata;
+import coterie.replication.cluster.BootstrapSnapshot;
+import coterie.replication.cluster.MetadataLog;
+import coterie.replication.cluster.MetadataLogListener;
 import coterie.replication.message.Message;
-import coterie.replication.message.Remember;
-import coterie.replication.message.Remembered;
+import coterie.replication.message.WitnessReply;
+import coterie.replication.message.WitnessRequest;
 import coterie.replication.paxos.DurableStateCodec;
-import coterie.replication.rollback.Lives;
-import coterie.replication.rollback.Memory;
+import coterie.replication.rollback.RollbackInputs;
+import coterie.replication.rollback.RunHistory;
 import coterie.replication.shard.NodeSettings;
 import coterie.replication.shard.ShardParts;
 import coterie.ring.Epoch;
@@ -45,15 +45,15 @@ class NewAcceptorTest {
     private byte[] metadataLog = {};
 
     private void send(Message message) {
-        if (message instanceof Remember remember && remember.life() != 0) {
+        if (message instanceof WitnessRequest remember && remember.life() != 0) {
             told.add(remember.life());
         }
     }
 
-    private static final class NoListener implements AgreementListener {
+    private static final class NoListener implements MetadataLogListener {
 
         @Override
-        public void agreed(AgreedState state) {}
+        public void agreed(ClusterMetadata state) {}
 
         @Override
         public void happened(Enum<?> event) {}
@@ -65,11 +65,12 @@ class NewAcceptorTest {
     private Node node() {
         Ring ring = Ring.initial(List.of(Member.of(SELF), member("n2"), member("n3")), 8);
         FakeEnvironment world = new FakeEnvironment(time, random, (_, message) -> send(message));
-        Agreement part =
-                new Agreement(
+        MetadataLog part =
+                new MetadataLog(
                         SELF,
                         DurableState.fresh(
-                                Founding.snapshot(AgreedState.initial(ring), 3), OLD_ACCEPTOR),
+                                BootstrapSnapshot.snapshot(ClusterMetadata.initial(ring), 3),
+                                OLD_ACCEPTOR),
                         (state, durable) ->
                                 unsaved.add(() -> {
                                     metadataLog = state;
@@ -87,11 +88,11 @@ class NewAcceptorTest {
                         .engine();
         return new Node(
                 SELF,
-                AgreedState.initial(ring),
+                ClusterMetadata.initial(ring),
                 NodeSettings.DEFAULT,
                 List.of(new ShardParts(world, world, engine, _ -> {})),
                 part,
-                new Memory(99, Lives.NONE, 1, (_, durable) -> time.later(0, durable)));
+                new RollbackInputs(99, RunHistory.NONE, 1, (_, durable) -> time.later(0, durable)));
     }
 
     private static Member member(String name) {
@@ -110,7 +111,7 @@ class NewAcceptorTest {
         Node node = node();
         node.start();
         time.pass(100);
-        node.received(new NodeId("n2"), new Remembered(Epoch.FIRST, 5, 1, 0, 0));
+        node.received(new NodeId("n2"), new WitnessReply(Epoch.FIRST, 5, 1, 0, 0));
         time.pass(1_000);
         assertThat(told).isEmpty();
 

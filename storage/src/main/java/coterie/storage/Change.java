@@ -31,33 +31,33 @@ public sealed interface Change {
 
     /**
      * A hint that does not count towards W exceeded its target's size limit. Any earlier hint is
-     * unchanged, and the same transaction records a pending repair ({@link Owed}).
+     * unchanged, and the same transaction records a pending repair ({@link PendingRepair}).
      */
     enum Dropped implements Change {
         DROPPED
     }
 
     /** The update was rejected, and nothing was written. */
-    sealed interface Refuse extends Change {}
+    sealed interface WriteRejection extends Change {}
 
     /**
      * The write would exceed the limit on a key's siblings.
      *
      * @param limit the maximum number of siblings
      */
-    record TooManySiblings(int limit) implements Refuse {}
+    record TooManySiblings(int limit) implements WriteRejection {}
 
     /**
      * The write would exceed the limit on the size of a key's siblings.
      *
      * @param limitBytes the maximum total size of the siblings
      */
-    record SiblingsTooLarge(long limitBytes) implements Refuse {}
+    record SiblingsTooLarge(long limitBytes) implements WriteRejection {}
 
     /**
      * The client's context contains a dot of this shard that the shard never issued.
      *
      * @param lastIssued the counter of the shard's last dot
      */
-    record UnknownDots(long lastIssued) implements Refuse {}
+    record UnknownDots(long lastIssued) implements WriteRejection {}
 }

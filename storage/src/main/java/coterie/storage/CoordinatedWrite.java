@@ -64,13 +64,13 @@ public record CoordinatedWrite(
     }
 
     @Override
-    public Change apply(Held held, DotSource dots) {
+    public Change apply(RecordLookup held, DotSource dots) {
         Siblings before = held.siblings();
         CausalContext covered = coveredOf(before);
         if (covered.greatestCounterOf(dots.incarnation()) > dots.last()) {
             return new Change.UnknownDots(dots.last());
         }
-        Change.@Nullable Refuse rejection = overLimit(before, covered);
+        Change.@Nullable WriteRejection rejection = overLimit(before, covered);
         if (rejection != null) {
             return rejection;
         }
@@ -79,7 +79,7 @@ public record CoordinatedWrite(
         boolean sawAll = after.values().size() == 1;
         CausalContext answer = sawAll ? after.context() : bounded(covered, dot);
         int most =
-                held instanceof Held.Found found
+                held instanceof RecordLookup.Found found
                         ? Math.max(copies, found.record().copies())
                         : copies;
         return new Change.Store(
@@ -108,7 +108,7 @@ public record CoordinatedWrite(
                 : CausalContext.EMPTY;
     }
 
-    private Change.@Nullable Refuse overLimit(Siblings before, CausalContext covered) {
+    private Change.@Nullable WriteRejection overLimit(Siblings before, CausalContext covered) {
         int count = 1;
         long bytes = value.sizeBytes();
         for (Sibling sibling : before.values()) {
@@ -128,9 +128,9 @@ public record CoordinatedWrite(
     /**
      * Under the record's actor if it has one of this incarnation, else as the birth of a new one.
      */
-    private static Dot freshDot(Held held, DotSource dots) {
+    private static Dot freshDot(RecordLookup held, DotSource dots) {
         long counter = dots.next();
-        Actor actor = held instanceof Held.Found found ? found.record().actor() : null;
+        Actor actor = held instanceof RecordLookup.Found found ? found.record().actor() : null;
         if (actor == null || actor.incarnation() != dots.incarnation()) {
             actor = new Actor(dots.incarnation(), counter);
         }

@@ -5,7 +5,7 @@ import coterie.ring.NodeId;
 
 /**
  * A request for one page of a target's durable hints, oldest first. The scan skips corrupt hints,
- * and the engine replaces each of them with a pending repair ({@link Owed}).
+ * and the engine replaces each of them with a pending repair ({@link PendingRepair}).
  *
  * @param target the node for which the hints are stored
  * @param afterOrder the order number at which the previous page ended, or 0 for the first page

@@ -15,22 +15,22 @@ import org.jspecify.annotations.Nullable;
 public record Merge(SharedRecord record, boolean complete) implements Update {
 
     @Override
-    public Change apply(Held held, DotSource dots) {
+    public Change apply(RecordLookup held, DotSource dots) {
         Siblings siblings = record.siblings();
         int copies = record.copies();
         if (siblings.context().greatestCounterOf(dots.incarnation()) > dots.last()) {
             dots.renew();
         }
-        if (held instanceof Held.Missing && siblings.context().isEmpty()) {
+        if (held instanceof RecordLookup.Missing && siblings.context().isEmpty()) {
             return new Change.Keep(new StoredRecord(Siblings.NONE, copies, null, true));
         }
         Siblings merged = held.siblings().merge(siblings);
         // A damaged record is made again first. "Complete" was said of what stood here before the
         // damage.
-        boolean verified = held.verified() || (complete && held instanceof Held.Found);
+        boolean verified = held.verified() || (complete && held instanceof RecordLookup.Found);
         @Nullable Actor actor = null;
         int most = copies;
-        if (held instanceof Held.Found found) {
+        if (held instanceof RecordLookup.Found found) {
             StoredRecord here = found.record();
             most = Math.max(copies, here.copies());
             if (most == here.copies()

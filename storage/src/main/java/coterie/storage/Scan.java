@@ -42,7 +42,7 @@ public record Scan(
      * One record of the partition.
      *
      * @param key the key
-     * @param held the record, {@link Held.Damaged} where it failed its checksum
+     * @param held the record, {@link RecordLookup.Damaged} where it failed its checksum
      */
-    public record Entry(Key key, Held held) {}
+    public record Entry(Key key, RecordLookup held) {}
 }

@@ -20,13 +20,13 @@ public sealed interface Slot {
         @Override
         public boolean takes(Update update) {
             return switch (update) {
-                case CoordinatedWrite _, Merge _, Collect _, Drop _ -> true;
-                case KeepHint _,
-                        KeepWritten _,
-                        Delivered _,
-                        GiveUp _,
-                        Uncount _,
-                        DiscardDamaged _ ->
+                case CoordinatedWrite _, Merge _, Purge _, DropRecord _ -> true;
+                case StoreHint _,
+                        StoreWriteAsHint _,
+                        RemoveDeliveredHint _,
+                        ExpireHint _,
+                        MarkHintExpirable _,
+                        DiscardCorruptHint _ ->
                         false;
             };
         }
@@ -42,14 +42,14 @@ public sealed interface Slot {
         public boolean takes(Update update) {
             return switch (update) {
                 case CoordinatedWrite _,
-                        KeepHint _,
-                        KeepWritten _,
-                        Delivered _,
-                        GiveUp _,
-                        Uncount _,
-                        DiscardDamaged _ ->
+                        StoreHint _,
+                        StoreWriteAsHint _,
+                        RemoveDeliveredHint _,
+                        ExpireHint _,
+                        MarkHintExpirable _,
+                        DiscardCorruptHint _ ->
                         true;
-                case Merge _, Collect _, Drop _ -> false;
+                case Merge _, Purge _, DropRecord _ -> false;
             };
         }
     }

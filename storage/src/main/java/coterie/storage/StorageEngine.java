@@ -50,14 +50,14 @@ public interface StorageEngine {
      * could take back. (With durability {@code async}, what was acknowledged and not yet synced
      * shows, too.) A read of a write that is then forgotten would let a later read go back in time.
      */
-    void read(Key key, Consumer<Held> listener);
+    void read(Key key, Consumer<RecordLookup> listener);
 
     /**
      * Reads as {@link #read} does, and brings it together with every hint kept here under the key,
      * whatever its target: what a stand-in knows. It costs more than a read only where the shard
      * keeps hints. Where a hint is damaged, or contradicts the record, the result is unverified.
      */
-    void readWithHints(Key key, Consumer<Held> listener);
+    void readWithHints(Key key, Consumer<RecordLookup> listener);
 
     /** Queues an update of this node's own record of the key. */
     default void update(Key key, Update update, UpdateListener listener) {
@@ -66,7 +66,7 @@ public interface StorageEngine {
 
     /** Queues an update of one slot. */
     default void update(Slot slot, Update update, UpdateListener listener) {
-        update(List.of(new Step(slot, update, listener)));
+        update(List.of(new CommitStep(slot, update, listener)));
     }
 
     /**
@@ -74,7 +74,7 @@ public interface StorageEngine {
      * is acknowledged after the sync of the transaction that holds it (group commit, so that one
      * sync serves all that waited while the last one ran).
      */
-    void update(List<Step> steps);
+    void update(List<CommitStep> steps);
 
     /** Reads the next page of a table. */
     <P> void scan(TableScan<P> scan, Consumer<@Nullable P> listener);
@@ -89,7 +89,7 @@ public interface StorageEngine {
      * What is owed, as far as it is durable: sorted, each with the number of the shard's commit
      * that noted it last; kept in memory. From any thread.
      */
-    SortedMap<Owed, Long> owed();
+    SortedMap<PendingRepair, Long> owed();
 
     /**
      * Notes or settles what is owed, past all bounds of the queue.
@@ -97,7 +97,7 @@ public interface StorageEngine {
      * @param durable called once it is durable, whether or not it changed anything; never if the
      *     commit failed, after which it is to be asked again
      */
-    void change(OwedChange change, Runnable durable);
+    void change(PendingRepairChange change, Runnable durable);
 
     /**
      * Queues an update of the cells of a partition. Whatever the engine's durability, nobody hears
@@ -113,8 +113,8 @@ public interface StorageEngine {
 
     /**
      * Whether the shard may have forgotten all that it ever held: it was made by this start of the
-     * process, or its metadata were damaged, and no {@link OwedChange.AcknowledgeStart} has become
-     * durable since.
+     * process, or its metadata were damaged, and no {@link PendingRepairChange.AcknowledgeStart}
+     * has become durable since.
      */
     boolean startedEmpty();
 

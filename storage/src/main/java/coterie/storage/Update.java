@@ -12,14 +12,14 @@ import org.jspecify.annotations.Nullable;
 public sealed interface Update
         permits CoordinatedWrite,
                 Merge,
-                Collect,
-                Drop,
-                KeepHint,
-                KeepWritten,
-                Delivered,
-                GiveUp,
-                Uncount,
-                DiscardDamaged {
+                Purge,
+                DropRecord,
+                StoreHint,
+                StoreWriteAsHint,
+                RemoveDeliveredHint,
+                ExpireHint,
+                MarkHintExpirable,
+                DiscardCorruptHint {
 
     /**
      * What this comes to in a commit in which a write stands before it.
@@ -36,7 +36,7 @@ public sealed interface Update
      * @param held what the replica holds now
      * @param dots where a fresh dot comes from
      */
-    Change apply(Held held, DotSource dots);
+    Change apply(RecordLookup held, DotSource dots);
 
     /**
      * On a hint: whether it counts towards a write's W afterwards.

@@ -7,7 +7,7 @@ public sealed interface UpdateOutcome {
     record Durable(Change change) implements UpdateOutcome {}
 
     /** The update's own rules rejected the write. Nothing changed. */
-    record Refused(Change.Refuse reason) implements UpdateOutcome {}
+    record Refused(Change.WriteRejection reason) implements UpdateOutcome {}
 
     /** The engine did not accept the update. Nothing changed. */
     record Rejected(Cause cause) implements UpdateOutcome {}

@@ -145,7 +145,7 @@ public abstract class CellContract {
         assertThat(probe.read(KEY)).containsExactly(MISSING, MISSING);
         assertThat(listed()).containsExactly(name(KEYS.getFirst()));
         assertThat(records.found(KEY)).isEqualTo(record);
-        assertThat(records.read(KEYS.getFirst())).isEqualTo(Held.Missing.MISSING);
+        assertThat(records.read(KEYS.getFirst())).isEqualTo(RecordLookup.Missing.MISSING);
         assertThat(records.scanAll(PARTITION, 10, 1 << 20)).hasSize(1);
         assertThat(records.listAll(PARTITION, KEY.bucket(), new byte[0], null, 10)).hasSize(1);
         assertThat(records.tombstones(PARTITION, 10)).isEmpty();

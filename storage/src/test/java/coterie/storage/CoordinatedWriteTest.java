@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class CoordinatedWriteTest {
 
     private final CountingDots dots = new CountingDots(16);
-    private Held held = Held.Missing.MISSING;
+    private RecordLookup held = RecordLookup.Missing.MISSING;
 
     private static final class CountingDots implements DotSource {
         private long last;
@@ -57,7 +57,7 @@ class CoordinatedWriteTest {
     private Change apply(@Nullable CausalContext seen, Value value, SiblingLimits limits) {
         Change change = new CoordinatedWrite(seen, value, 0, 3, limits).apply(held, dots);
         if (change instanceof Change.Store store) {
-            held = new Held.Found(store.record());
+            held = new RecordLookup.Found(store.record());
         }
         return change;
     }
@@ -231,11 +231,11 @@ class CoordinatedWriteTest {
     void aMergeOfNothingIntoNothingWritesNothing() {
         assertThat(
                         new Merge(new SharedRecord(Siblings.NONE, 3), true)
-                                .apply(Held.Missing.MISSING, dots))
+                                .apply(RecordLookup.Missing.MISSING, dots))
                 .isInstanceOf(Change.Keep.class);
         assertThat(
                         new Merge(new SharedRecord(Siblings.NONE, 3), true)
-                                .apply(Held.Damaged.DAMAGED, dots))
+                                .apply(RecordLookup.Damaged.DAMAGED, dots))
                 .isInstanceOf(Change.Store.class);
     }
 }

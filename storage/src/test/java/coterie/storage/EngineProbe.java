@@ -74,7 +74,7 @@ public final class EngineProbe {
         List<Update> updates = new ArrayList<>(List.of(write(CausalContext.EMPTY, text)));
         for (NodeId target : targets) {
             slots.add(new Slot.Hint(target, key));
-            updates.add(new KeepWritten(value(text)));
+            updates.add(new StoreWriteAsHint(value(text)));
         }
         return sendTogether(slots, updates).getFirst();
     }
@@ -82,10 +82,10 @@ public final class EngineProbe {
     /** Queues one commit. */
     List<Heard> sendTogether(List<? extends Slot> slots, List<? extends Update> updates) {
         List<Heard> heard = new ArrayList<>();
-        List<Step> steps = new ArrayList<>();
+        List<CommitStep> steps = new ArrayList<>();
         for (int i = 0; i < slots.size(); i++) {
             heard.add(new Heard(() -> true));
-            steps.add(new Step(slots.get(i), updates.get(i), heard.getLast()));
+            steps.add(new CommitStep(slots.get(i), updates.get(i), heard.getLast()));
         }
         heard.forEach(one -> one.insideUpdate = true);
         harness.engine().update(steps);
@@ -105,15 +105,15 @@ public final class EngineProbe {
     }
 
     /** Waits until it is durable. */
-    void change(OwedChange change) {
+    void change(PendingRepairChange change) {
         List<Boolean> durable = new ArrayList<>();
         harness.engine().change(change, () -> durable.add(harness.isOnMailbox()));
         harness.runUntil(() -> !durable.isEmpty());
         assertThat(durable).containsExactly(true);
     }
 
-    Held readWithHints(Key key) {
-        List<Held> heard = new ArrayList<>();
+    RecordLookup readWithHints(Key key) {
+        List<RecordLookup> heard = new ArrayList<>();
         harness.engine().readWithHints(key, heard::add);
         harness.runUntil(() -> !heard.isEmpty());
         return heard.getFirst();
@@ -156,17 +156,17 @@ public final class EngineProbe {
         return ((Change.Store) ((UpdateOutcome.Durable) outcome).change()).record();
     }
 
-    Held read(Key key) {
-        List<Held> heard = new ArrayList<>();
+    RecordLookup read(Key key) {
+        List<RecordLookup> heard = new ArrayList<>();
         harness.engine().read(key, heard::add);
         harness.runUntil(() -> !heard.isEmpty());
         return heard.getFirst();
     }
 
     StoredRecord found(Key key) {
-        Held held = read(key);
-        assertThat(held).isInstanceOf(Held.Found.class);
-        return ((Held.Found) held).record();
+        RecordLookup held = read(key);
+        assertThat(held).isInstanceOf(RecordLookup.Found.class);
+        return ((RecordLookup.Found) held).record();
     }
 
     Siblings siblings(Key key) {
@@ -229,7 +229,7 @@ public final class EngineProbe {
         public void merged(Change change) {
             checkCall();
             assertThat(merged).as("what was merged before").isNull();
-            assertThat(change).isNotInstanceOf(Change.Refuse.class);
+            assertThat(change).isNotInstanceOf(Change.WriteRejection.class);
             merged = change;
         }
 

@@ -74,14 +74,14 @@ public abstract class ForgettingContract {
 
     @Test
     void aContextIsListedFromTheFirstIdleEntryThatIsTooMany() {
-        probe.store(KEY, new Merge(new SharedRecord(siblings(Collect.KEPT_IDLE + 1), 3), false));
+        probe.store(KEY, new Merge(new SharedRecord(siblings(Purge.KEPT_IDLE + 1), 3), false));
         assertNothingListed();
 
         harness.wallMillis(5_000);
-        TombstoneScan.Entry listed = merged(Collect.KEPT_IDLE + 2);
+        TombstoneScan.Entry listed = merged(Purge.KEPT_IDLE + 2);
 
         assertThat(listed.storedAtMillis()).isEqualTo(5_000);
-        assertThat(listed.idle().vector()).hasSize(Collect.KEPT_IDLE + 1).doesNotContain(dot(18));
+        assertThat(listed.idle().vector()).hasSize(Purge.KEPT_IDLE + 1).doesNotContain(dot(18));
         harness.crash();
         assertThat(listed()).isEqualTo(listed);
     }
@@ -101,7 +101,8 @@ public abstract class ForgettingContract {
         TombstoneScan.Entry listed = merged(20);
         StoredRecord before = probe.found(KEY);
 
-        Change change = probe.change(KEY, new Collect(Expected.of(KEY, before), listed.idle()));
+        Change change =
+                probe.change(KEY, new Purge(ExpectedVersion.of(KEY, before), listed.idle()));
 
         assertThat(change).isInstanceOf(Change.Store.class);
         StoredRecord after = probe.found(KEY);
@@ -118,10 +119,10 @@ public abstract class ForgettingContract {
         TombstoneScan.Entry first = merged(40);
         CausalContext some = CausalContext.of(first.idle().vector().subList(0, 10), List.of());
 
-        probe.change(KEY, new Collect(Expected.of(KEY, probe.found(KEY)), some));
+        probe.change(KEY, new Purge(ExpectedVersion.of(KEY, probe.found(KEY)), some));
         assertThat(listed()).isEqualTo(first);
         probe.store(KEY, new Merge(new SharedRecord(siblings(80), 3), false));
-        probe.change(KEY, new Collect(Expected.of(KEY, probe.found(KEY)), first.idle()));
+        probe.change(KEY, new Purge(ExpectedVersion.of(KEY, probe.found(KEY)), first.idle()));
 
         assertThat(listed().commit()).isGreaterThan(first.commit());
         assertThat(listed().idle().common(first.idle()).isEmpty()).isTrue();
@@ -135,7 +136,7 @@ public abstract class ForgettingContract {
         Siblings later = Siblings.of(context, List.of(new Sibling(again, 2_000, value("again"))));
         probe.store(KEY, new Merge(new SharedRecord(later, 3), false));
 
-        probe.change(KEY, new Collect(Expected.of(KEY, probe.found(KEY)), listed.idle()));
+        probe.change(KEY, new Purge(ExpectedVersion.of(KEY, probe.found(KEY)), listed.idle()));
 
         assertThat(probe.found(KEY).siblings().context().covers(again)).isTrue();
         assertThat(probe.found(KEY).siblings().values())
@@ -158,7 +159,8 @@ public abstract class ForgettingContract {
         probe.store(KEY, new Merge(new SharedRecord(siblings(20), 3), false));
 
         Change change =
-                probe.change(KEY, new Collect(Expected.of(KEY, probe.found(KEY)), listed.idle()));
+                probe.change(
+                        KEY, new Purge(ExpectedVersion.of(KEY, probe.found(KEY)), listed.idle()));
 
         assertThat(change).isEqualTo(Change.Differs.DIFFERS);
     }

@@ -67,17 +67,17 @@ public abstract class HintBoundContract {
                 CausalContext.EMPTY.withVector(dot), List.of(new Sibling(dot, 1_000, value(text))));
     }
 
-    private static KeepHint keep(long incarnation, boolean counted) {
-        return new KeepHint(new SharedRecord(foreign(incarnation, "v" + incarnation), 3), counted);
+    private static StoreHint keep(long incarnation, boolean counted) {
+        return new StoreHint(new SharedRecord(foreign(incarnation, "v" + incarnation), 3), counted);
     }
 
-    private static KeepHint large(long incarnation, boolean counted) {
+    private static StoreHint large(long incarnation, boolean counted) {
         Siblings siblings = foreign(incarnation, "x".repeat(1_000));
-        return new KeepHint(new SharedRecord(siblings, 3), counted);
+        return new StoreHint(new SharedRecord(siblings, 3), counted);
     }
 
-    private static Owed missed(NodeId target) {
-        return new Owed(PARTITIONER.of(KEY), target, Owed.Reason.MISSED_HINT);
+    private static PendingRepair missed(NodeId target) {
+        return new PendingRepair(PARTITIONER.of(KEY), target, PendingRepair.Reason.MISSED_HINT);
     }
 
     private Hint onlyHint() {
@@ -109,7 +109,7 @@ public abstract class HintBoundContract {
         assertThat(probe.change(new Slot.Hint(N3, KEY), large(8, true)))
                 .as("another target's hint")
                 .isInstanceOf(Change.Store.class);
-        probe.change(HINT, new Delivered(Expected.of(KEY, kept.record())));
+        probe.change(HINT, new RemoveDeliveredHint(ExpectedVersion.of(KEY, kept.record())));
         assertThat(probe.change(HINT, large(8, true))).isInstanceOf(Change.Store.class);
     }
 
@@ -189,9 +189,10 @@ public abstract class HintBoundContract {
         assertThat(
                         probe.change(
                                 slot(0),
-                                new Delivered(Expected.of(first.key(), first.hint().record()))))
+                                new RemoveDeliveredHint(
+                                        ExpectedVersion.of(first.key(), first.hint().record()))))
                 .isEqualTo(Change.Remove.REMOVE);
-        probe.change(slot(0), new KeepHint(new SharedRecord(deleted(), 3), true));
+        probe.change(slot(0), new StoreHint(new SharedRecord(deleted(), 3), true));
     }
 
     private Siblings deleted() {
@@ -202,12 +203,12 @@ public abstract class HintBoundContract {
         return new Slot.Hint(N2, key("k" + number));
     }
 
-    private static KeepHint huge() {
+    private static StoreHint huge() {
         Dot dot = new Dot(new Actor(7, 1), 1);
         Content content = new Content("text/plain", new byte[16_384]);
         Siblings siblings =
                 Siblings.of(
                         CausalContext.EMPTY.withVector(dot), List.of(new Sibling(dot, 0, content)));
-        return new KeepHint(new SharedRecord(siblings, 3), true);
+        return new StoreHint(new SharedRecord(siblings, 3), true);
     }
 }

@@ -56,12 +56,12 @@ public abstract class HintContract {
                 CausalContext.EMPTY.withVector(dot), List.of(new Sibling(dot, 1_000, value(text))));
     }
 
-    private static KeepHint keep(long incarnation, boolean counted) {
-        return new KeepHint(new SharedRecord(foreign(incarnation, "v" + incarnation), 3), counted);
+    private static StoreHint keep(long incarnation, boolean counted) {
+        return new StoreHint(new SharedRecord(foreign(incarnation, "v" + incarnation), 3), counted);
     }
 
-    private static Owed missed(NodeId target) {
-        return new Owed(PARTITIONER.of(KEY), target, Owed.Reason.MISSED_HINT);
+    private static PendingRepair missed(NodeId target) {
+        return new PendingRepair(PARTITIONER.of(KEY), target, PendingRepair.Reason.MISSED_HINT);
     }
 
     private Hint onlyHint() {
@@ -85,7 +85,7 @@ public abstract class HintContract {
         assertThat(merged.record().siblings().values()).hasSize(2);
         assertThat(merged.sinceMillis()).isEqualTo(1_000);
         assertThat(merged.order()).isEqualTo(first.order());
-        assertThat(probe.read(KEY)).isEqualTo(Held.Missing.MISSING);
+        assertThat(probe.read(KEY)).isEqualTo(RecordLookup.Missing.MISSING);
     }
 
     @Test
@@ -94,13 +94,14 @@ public abstract class HintContract {
         assertThat(onlyHint().counted()).isFalse();
         assertThat(probe.change(HINT, keep(7, true))).isInstanceOf(Change.Keep.class);
         assertThat(onlyHint().counted()).isTrue();
-        Expected before = Expected.of(KEY, onlyHint().record());
+        ExpectedVersion before = ExpectedVersion.of(KEY, onlyHint().record());
         probe.change(HINT, keep(8, false));
         assertThat(onlyHint().counted()).isTrue();
 
-        assertThat(probe.change(HINT, new Uncount(before))).isEqualTo(Change.Differs.DIFFERS);
+        assertThat(probe.change(HINT, new MarkHintExpirable(before)))
+                .isEqualTo(Change.Differs.DIFFERS);
         assertThat(onlyHint().counted()).isTrue();
-        probe.change(HINT, new Uncount(Expected.of(KEY, onlyHint().record())));
+        probe.change(HINT, new MarkHintExpirable(ExpectedVersion.of(KEY, onlyHint().record())));
         harness.restart();
         assertThat(onlyHint().counted()).isFalse();
     }
@@ -108,12 +109,12 @@ public abstract class HintContract {
     @Test
     void whatIsGivenUpStaysIfItHasCountedSince() {
         probe.change(HINT, keep(7, false));
-        GiveUp giveUp = new GiveUp(Expected.of(KEY, onlyHint().record()));
+        ExpireHint giveUp = new ExpireHint(ExpectedVersion.of(KEY, onlyHint().record()));
         probe.change(HINT, keep(7, true));
         probe.change(HINT, giveUp);
         assertThat(onlyHint().counted()).isTrue();
 
-        probe.change(HINT, new Uncount(giveUp.expected()));
+        probe.change(HINT, new MarkHintExpirable(giveUp.expected()));
         probe.change(HINT, giveUp);
         assertThat(probe.hints(N2)).isEmpty();
     }
@@ -128,20 +129,23 @@ public abstract class HintContract {
                         .record();
         assertThat(second.siblings().values()).hasSize(1);
         assertThat(second.actor()).isEqualTo(first.actor());
-        assertThat(probe.read(KEY)).isEqualTo(Held.Missing.MISSING);
+        assertThat(probe.read(KEY)).isEqualTo(RecordLookup.Missing.MISSING);
     }
 
     @Test
     void aDeliveredHintIsRemovedOnlyIfUnchanged() {
         probe.change(HINT, keep(7, true));
-        Expected sent = Expected.of(KEY, onlyHint().record());
+        ExpectedVersion sent = ExpectedVersion.of(KEY, onlyHint().record());
         probe.change(HINT, keep(8, false));
 
-        assertThat(probe.change(HINT, new Delivered(sent))).isEqualTo(Change.Differs.DIFFERS);
-        Expected now = Expected.of(KEY, onlyHint().record());
-        assertThat(probe.change(HINT, new Delivered(now))).isEqualTo(Change.Remove.REMOVE);
+        assertThat(probe.change(HINT, new RemoveDeliveredHint(sent)))
+                .isEqualTo(Change.Differs.DIFFERS);
+        ExpectedVersion now = ExpectedVersion.of(KEY, onlyHint().record());
+        assertThat(probe.change(HINT, new RemoveDeliveredHint(now)))
+                .isEqualTo(Change.Remove.REMOVE);
         assertThat(probe.hints(N2)).isEmpty();
-        assertThat(probe.change(HINT, new Delivered(now))).isEqualTo(Change.Remove.REMOVE);
+        assertThat(probe.change(HINT, new RemoveDeliveredHint(now)))
+                .isEqualTo(Change.Remove.REMOVE);
         harness.crash();
         assertThat(probe.hints(N2)).isEmpty();
         assertThat(harness.engine().hintCounts()).isEmpty();
@@ -154,7 +158,10 @@ public abstract class HintContract {
         Hint first = onlyHint();
         List<EngineProbe.Heard> heard = new ArrayList<>();
         harness.whileWriterIsBusy(() -> {
-            heard.add(probe.send(HINT, new Delivered(Expected.of(KEY, first.record()))));
+            heard.add(
+                    probe.send(
+                            HINT,
+                            new RemoveDeliveredHint(ExpectedVersion.of(KEY, first.record()))));
             heard.add(probe.send(HINT, write(null, "two")));
         });
         heard.forEach(probe::outcome);
@@ -214,7 +221,7 @@ public abstract class HintContract {
         harness.crash();
         assertThat(harness.engine().hintCounts()).isEqualTo(counts);
 
-        probe.change(HINT, new Delivered(Expected.of(KEY, oldest.record())));
+        probe.change(HINT, new RemoveDeliveredHint(ExpectedVersion.of(KEY, oldest.record())));
         HintCount left = harness.engine().hintCounts().getFirst();
         assertThat(left.hints()).isEqualTo(1);
         assertThat(left.oldestSinceMillis()).isEqualTo(2_000);
@@ -224,17 +231,17 @@ public abstract class HintContract {
 
     @Test
     void aReadWithHintsBringsTheRecordAndAllHintsTogether() {
-        assertThat(probe.readWithHints(KEY)).isEqualTo(Held.Missing.MISSING);
+        assertThat(probe.readWithHints(KEY)).isEqualTo(RecordLookup.Missing.MISSING);
         probe.change(HINT, keep(7, true));
         probe.change(new Slot.Hint(N3, KEY), keep(8, true));
-        Held hinted = probe.readWithHints(KEY);
+        RecordLookup hinted = probe.readWithHints(KEY);
         assertThat(hinted.siblings().values()).hasSize(2);
         assertThat(hinted.verified()).isTrue();
 
         StoredRecord own = probe.store(KEY, write(null, "own"));
         assertThat(probe.readWithHints(KEY).siblings().values()).hasSize(3);
         assertThat(probe.found(KEY)).isEqualTo(own);
-        assertThat(probe.readWithHints(key("other"))).isEqualTo(Held.Missing.MISSING);
+        assertThat(probe.readWithHints(key("other"))).isEqualTo(RecordLookup.Missing.MISSING);
         harness.damage(KEY);
         assertThat(probe.readWithHints(KEY).siblings().values()).hasSize(2);
         assertThat(probe.readWithHints(KEY).verified()).isFalse();
@@ -243,8 +250,8 @@ public abstract class HintContract {
     @Test
     void aHintThatContradictsTheRecordMakesTheReadUnverifiedAndIsCounted() {
         probe.store(KEY, new Merge(new SharedRecord(foreign(7, "one"), 3), false));
-        probe.change(HINT, new KeepHint(new SharedRecord(foreign(7, "forged"), 3), true));
-        Held held = probe.readWithHints(KEY);
+        probe.change(HINT, new StoreHint(new SharedRecord(foreign(7, "forged"), 3), true));
+        RecordLookup held = probe.readWithHints(KEY);
         assertThat(held.siblings()).isEqualTo(foreign(7, "one"));
         assertThat(held.verified()).isFalse();
         assertThat(harness.engine().statistics().divergedUpdates()).isEqualTo(1);
@@ -268,7 +275,7 @@ public abstract class HintContract {
         harness.crash();
         assertThat(harness.engine().hintCounts().getFirst().hints()).isEqualTo(1);
         assertThat(probe.hints(N2)).hasSize(1);
-        assertThat(probe.readWithHints(KEY)).isEqualTo(Held.Missing.MISSING);
+        assertThat(probe.readWithHints(KEY)).isEqualTo(RecordLookup.Missing.MISSING);
     }
 
     @Test
@@ -281,7 +288,7 @@ public abstract class HintContract {
         Hint fromScratch = onlyHint();
         assertThat(fromScratch.record().siblings()).isEqualTo(foreign(8, "v8"));
         harness.runUntil(() -> harness.engine().hintCounts().getFirst().hints() == 1);
-        probe.change(HINT, new Delivered(Expected.of(KEY, fromScratch.record())));
+        probe.change(HINT, new RemoveDeliveredHint(ExpectedVersion.of(KEY, fromScratch.record())));
         assertThat(harness.engine().hintCounts()).isEmpty();
     }
 
@@ -301,7 +308,7 @@ public abstract class HintContract {
         assertThat(harness.engine().owed()).isEmpty();
         probe.change(
                 new Slot.Hint(N2, key("other")),
-                new Delivered(Expected.of(key("other"), first.hint().record())));
+                new RemoveDeliveredHint(ExpectedVersion.of(key("other"), first.hint().record())));
         assertThat(onlyHint().record().siblings()).isEqualTo(foreign(7, "v7"));
         assertThat(harness.engine().hintCounts().getFirst().hints()).isEqualTo(1);
     }

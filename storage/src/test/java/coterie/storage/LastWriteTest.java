@@ -38,7 +38,10 @@ class LastWriteTest {
             Siblings held, @Nullable CausalContext seen, Value value, long minMillis) {
         CoordinatedWrite write = new CoordinatedWrite(seen, value, minMillis, 3, ONE, true);
         StoredRecord record = new StoredRecord(held, 3, null, true);
-        Held slot = held.values().isEmpty() ? Held.Missing.MISSING : new Held.Found(record);
+        RecordLookup slot =
+                held.values().isEmpty()
+                        ? RecordLookup.Missing.MISSING
+                        : new RecordLookup.Found(record);
         return (Change.Store) write.apply(slot, dots);
     }
 

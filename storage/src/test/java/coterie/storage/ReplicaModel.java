@@ -32,8 +32,8 @@ final class ReplicaModel implements DotSource {
     }
 
     /** All of a replica's state, or of a message that carries it. */
-    record State(Held held, Set<Dot> history, Set<Dot> present, long sequence) {
-        static final State NEW = new State(Held.Missing.MISSING, Set.of(), Set.of(), 0);
+    record State(RecordLookup held, Set<Dot> history, Set<Dot> present, long sequence) {
+        static final State NEW = new State(RecordLookup.Missing.MISSING, Set.of(), Set.of(), 0);
 
         Siblings siblings() {
             return held.siblings();
@@ -91,7 +91,7 @@ final class ReplicaModel implements DotSource {
         Set<Dot> history = union(union(state.history(), covered), Set.of(dot));
         superseded.addAll(covered);
         written.add(new Sibling(dot, 7, value));
-        become(new Held.Found(store.record()), history, present);
+        become(new RecordLookup.Found(store.record()), history, present);
         return new Known(store.answer(), sawAll ? history : union(covered, Set.of(dot)));
     }
 
@@ -112,13 +112,13 @@ final class ReplicaModel implements DotSource {
                     case Change.Keep keep -> keep.record();
                     case Change.Remove _, Change.Differs _, Change.Dropped _ ->
                             throw new AssertionError("no merge does so");
-                    case Change.Refuse rejection ->
+                    case Change.WriteRejection rejection ->
                             throw new AssertionError("refused: " + rejection);
                 };
-        become(new Held.Found(record), union(state.history(), other.history()), present);
+        become(new RecordLookup.Found(record), union(state.history(), other.history()), present);
     }
 
-    private void become(Held held, Set<Dot> history, Set<Dot> present) {
+    private void become(RecordLookup held, Set<Dot> history, Set<Dot> present) {
         state = new State(held, history, present, sequence);
     }
 
@@ -135,7 +135,7 @@ final class ReplicaModel implements DotSource {
 
     /** The disk damages the record; the sequence and the incarnation stay. */
     void damage() {
-        become(Held.Damaged.DAMAGED, Set.of(), Set.of());
+        become(RecordLookup.Damaged.DAMAGED, Set.of(), Set.of());
         sync();
     }
 

@@ -12,7 +12,7 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.EngineHarness.Bounds;
-import coterie.storage.Owed.Reason;
+import coterie.storage.PendingRepair.Reason;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Tombstone;
@@ -28,8 +28,10 @@ public abstract class SideTableContract {
 
     private static final Key KEY = key("k");
     private static final NodeId PEER = new NodeId("n2");
-    private static final Owed MISSED = new Owed(PartitionId.of(1), PEER, Reason.MISSED_HINT);
-    private static final Owed EMPTY = new Owed(PartitionId.of(0), PEER, Reason.EMPTY_START);
+    private static final PendingRepair MISSED =
+            new PendingRepair(PartitionId.of(1), PEER, Reason.MISSED_HINT);
+    private static final PendingRepair EMPTY =
+            new PendingRepair(PartitionId.of(0), PEER, Reason.EMPTY_START);
 
     private EngineHarness harness;
     private EngineProbe probe;
@@ -48,12 +50,12 @@ public abstract class SideTableContract {
         harness.close();
     }
 
-    private long notedBy(Owed owed) {
+    private long notedBy(PendingRepair owed) {
         return Objects.requireNonNull(harness.engine().owed().get(owed));
     }
 
-    private Expected expected(Key key) {
-        return Expected.of(key, probe.found(key));
+    private ExpectedVersion expected(Key key) {
+        return ExpectedVersion.of(key, probe.found(key));
     }
 
     private TombstoneScan.Entry onlyTombstone(Key key) {
@@ -70,7 +72,7 @@ public abstract class SideTableContract {
         harness.restart();
         assertThat(harness.engine().startedEmpty()).isTrue();
 
-        probe.change(new OwedChange.AcknowledgeStart(List.of(EMPTY, MISSED)));
+        probe.change(new PendingRepairChange.AcknowledgeStart(List.of(EMPTY, MISSED)));
 
         assertThat(harness.engine().startedEmpty()).isFalse();
         harness.crash();
@@ -80,27 +82,27 @@ public abstract class SideTableContract {
 
     @Test
     void aShardThatHasForgottenSomethingCountsAsStartedEmptyUnderANewIncarnation() {
-        probe.change(new OwedChange.AcknowledgeStart(List.of()));
+        probe.change(new PendingRepairChange.AcknowledgeStart(List.of()));
         long incarnation = harness.engine().incarnation();
 
-        probe.change(new OwedChange.Forgot());
+        probe.change(new PendingRepairChange.Forgot());
 
         assertThat(harness.engine().startedEmpty()).isTrue();
         assertThat(harness.engine().incarnation()).isNotEqualTo(incarnation);
         harness.crash();
         assertThat(harness.engine().startedEmpty()).isTrue();
-        probe.change(new OwedChange.AcknowledgeStart(List.of(EMPTY)));
+        probe.change(new PendingRepairChange.AcknowledgeStart(List.of(EMPTY)));
         assertThat(harness.engine().startedEmpty()).isFalse();
     }
 
     @Test
     void whatIsOwedOutlastsACrashUntilItIsSettled() {
-        probe.change(new OwedChange.Note(MISSED));
+        probe.change(new PendingRepairChange.Note(MISSED));
         long noted = notedBy(MISSED);
         harness.crash();
         assertThat(harness.engine().owed()).containsOnlyKeys(MISSED).containsEntry(MISSED, noted);
 
-        probe.change(new OwedChange.Settle(MISSED, noted));
+        probe.change(new PendingRepairChange.Settle(MISSED, noted));
         assertThat(harness.engine().owed()).isEmpty();
         harness.restart();
         assertThat(harness.engine().owed()).isEmpty();
@@ -108,15 +110,15 @@ public abstract class SideTableContract {
 
     @Test
     void whatWasNotedAnewAfterTheComparisonStaysOwed() {
-        probe.change(new OwedChange.Note(MISSED));
+        probe.change(new PendingRepairChange.Note(MISSED));
         long compared = notedBy(MISSED);
-        probe.change(new OwedChange.Note(MISSED));
+        probe.change(new PendingRepairChange.Note(MISSED));
         long again = notedBy(MISSED);
         assertThat(again).isGreaterThan(compared);
 
-        probe.change(new OwedChange.Settle(MISSED, compared));
+        probe.change(new PendingRepairChange.Settle(MISSED, compared));
         assertThat(harness.engine().owed()).containsEntry(MISSED, again);
-        probe.change(new OwedChange.Settle(MISSED, again));
+        probe.change(new PendingRepairChange.Settle(MISSED, again));
         assertThat(harness.engine().owed()).isEmpty();
     }
 
@@ -128,7 +130,7 @@ public abstract class SideTableContract {
         List<Boolean> durable = new ArrayList<>();
         harness.whileWriterIsBusy(() -> {
             probe.send(KEY, write(null, "v"));
-            harness.engine().change(new OwedChange.Note(MISSED), () -> durable.add(true));
+            harness.engine().change(new PendingRepairChange.Note(MISSED), () -> durable.add(true));
         });
         harness.runUntil(() -> !durable.isEmpty());
         assertThat(harness.engine().owed()).containsOnlyKeys(MISSED);
@@ -136,14 +138,14 @@ public abstract class SideTableContract {
 
     @Test
     void commitsAreCountedAcrossRestarts() {
-        probe.change(new OwedChange.Note(MISSED));
+        probe.change(new PendingRepairChange.Note(MISSED));
         long first = notedBy(MISSED);
         harness.restart();
-        probe.change(new OwedChange.Note(EMPTY));
+        probe.change(new PendingRepairChange.Note(EMPTY));
         harness.crash();
         long second = notedBy(EMPTY);
         assertThat(second).isGreaterThan(first);
-        probe.change(new OwedChange.Note(MISSED));
+        probe.change(new PendingRepairChange.Note(MISSED));
         assertThat(notedBy(MISSED)).isGreaterThan(second);
     }
 
@@ -220,18 +222,21 @@ public abstract class SideTableContract {
         probe.store(KEY, write(null, "v"));
         probe.store(KEY, delete());
 
-        assertThat(probe.change(KEY, new Collect(expected(KEY)))).isEqualTo(Change.Remove.REMOVE);
+        assertThat(probe.change(KEY, new Purge(expected(KEY)))).isEqualTo(Change.Remove.REMOVE);
 
         assertGone(KEY);
         harness.crash();
         assertGone(KEY);
-        assertThat(probe.change(KEY, new Collect(Expected.of(KEY, probe.store(KEY, delete())))))
+        assertThat(
+                        probe.change(
+                                KEY,
+                                new Purge(ExpectedVersion.of(KEY, probe.store(KEY, delete())))))
                 .isEqualTo(Change.Remove.REMOVE);
     }
 
     private void assertGone(Key key) {
         PartitionId partition = PARTITIONER.of(key);
-        assertThat(probe.read(key)).isEqualTo(Held.Missing.MISSING);
+        assertThat(probe.read(key)).isEqualTo(RecordLookup.Missing.MISSING);
         assertThat(probe.scanAll(partition, 10, 1 << 20)).isEmpty();
         assertThat(probe.listAll(partition, key.bucket(), new byte[0], null, 10)).isEmpty();
         assertThat(probe.tombstones(partition, 10)).isEmpty();
@@ -244,7 +249,7 @@ public abstract class SideTableContract {
         StoredRecord deleted = probe.store(KEY, delete());
         List<EngineProbe.Heard> heard = new ArrayList<>();
         harness.whileWriterIsBusy(() -> {
-            heard.add(probe.send(KEY, new Collect(Expected.of(KEY, deleted))));
+            heard.add(probe.send(KEY, new Purge(ExpectedVersion.of(KEY, deleted))));
             heard.add(probe.send(KEY, write(null, "anew")));
         });
         heard.forEach(probe::outcome);
@@ -268,17 +273,17 @@ public abstract class SideTableContract {
     @Test
     void whatHasChangedOrLivesOrIsDamagedIsNotCollected() {
         StoredRecord live = probe.store(KEY, write(null, "v"));
-        assertThat(probe.change(KEY, new Collect(Expected.of(KEY, live))))
+        assertThat(probe.change(KEY, new Purge(ExpectedVersion.of(KEY, live))))
                 .isEqualTo(Change.Differs.DIFFERS);
 
         StoredRecord deleted = probe.store(KEY, delete());
         StoredRecord again = probe.store(KEY, delete());
-        assertThat(probe.change(KEY, new Collect(Expected.of(KEY, deleted))))
+        assertThat(probe.change(KEY, new Purge(ExpectedVersion.of(KEY, deleted))))
                 .isEqualTo(Change.Differs.DIFFERS);
         harness.damage(KEY);
-        assertThat(probe.change(KEY, new Collect(Expected.of(KEY, again))))
+        assertThat(probe.change(KEY, new Purge(ExpectedVersion.of(KEY, again))))
                 .isEqualTo(Change.Differs.DIFFERS);
-        assertThat(probe.read(KEY)).isEqualTo(Held.Damaged.DAMAGED);
+        assertThat(probe.read(KEY)).isEqualTo(RecordLookup.Damaged.DAMAGED);
     }
 
     @Test
@@ -287,14 +292,14 @@ public abstract class SideTableContract {
         harness.damage(KEY);
         StoredRecord unverified = probe.store(KEY, delete());
         assertThat(unverified.verified()).isFalse();
-        assertThat(probe.change(KEY, new Collect(Expected.of(KEY, unverified))))
+        assertThat(probe.change(KEY, new Purge(ExpectedVersion.of(KEY, unverified))))
                 .isEqualTo(Change.Differs.DIFFERS);
     }
 
     @Test
     void collectingWhatIsNotThereIsDone() {
         StoredRecord elsewhere = probe.store(key("other"), delete());
-        assertThat(probe.change(KEY, new Collect(Expected.of(KEY, elsewhere))))
+        assertThat(probe.change(KEY, new Purge(ExpectedVersion.of(KEY, elsewhere))))
                 .isEqualTo(Change.Remove.REMOVE);
     }
 
@@ -302,7 +307,7 @@ public abstract class SideTableContract {
     void aDroppedRecordIsGoneWithItsListingWhateverItHolds() {
         StoredRecord live = probe.store(KEY, write(null, "v"));
 
-        assertThat(probe.change(KEY, new Drop(Expected.of(KEY, live))))
+        assertThat(probe.change(KEY, new DropRecord(ExpectedVersion.of(KEY, live))))
                 .isEqualTo(Change.Remove.REMOVE);
 
         assertGone(KEY);
@@ -314,7 +319,7 @@ public abstract class SideTableContract {
     void aDroppedTombstoneIsListedNoMore() {
         StoredRecord deleted = probe.store(KEY, delete());
 
-        assertThat(probe.change(KEY, new Drop(Expected.of(KEY, deleted))))
+        assertThat(probe.change(KEY, new DropRecord(ExpectedVersion.of(KEY, deleted))))
                 .isEqualTo(Change.Remove.REMOVE);
 
         assertGone(KEY);
@@ -323,7 +328,7 @@ public abstract class SideTableContract {
     @Test
     void aRecordThatComesBackAfterItWasDroppedHasNoBirth() {
         StoredRecord before = probe.store(KEY, write(null, "v"));
-        probe.change(KEY, new Drop(Expected.of(KEY, before)));
+        probe.change(KEY, new DropRecord(ExpectedVersion.of(KEY, before)));
 
         StoredRecord back = probe.store(KEY, new Merge(before.shared(), false));
         assertThat(back.actor()).isNull();
@@ -337,18 +342,18 @@ public abstract class SideTableContract {
     void whatHasChangedOrIsDamagedIsNotDropped() {
         StoredRecord before = probe.store(KEY, write(null, "v"));
         StoredRecord changed = probe.store(KEY, write(null, "w"));
-        assertThat(probe.change(KEY, new Drop(Expected.of(KEY, before))))
+        assertThat(probe.change(KEY, new DropRecord(ExpectedVersion.of(KEY, before))))
                 .isEqualTo(Change.Differs.DIFFERS);
         assertThat(probe.found(KEY)).isEqualTo(changed);
 
         harness.damage(KEY);
-        assertThat(probe.change(KEY, new Drop(Expected.of(KEY, changed))))
+        assertThat(probe.change(KEY, new DropRecord(ExpectedVersion.of(KEY, changed))))
                 .isEqualTo(Change.Differs.DIFFERS);
-        assertThat(probe.read(KEY)).isEqualTo(Held.Damaged.DAMAGED);
+        assertThat(probe.read(KEY)).isEqualTo(RecordLookup.Damaged.DAMAGED);
 
         StoredRecord fromScratch =
                 probe.store(KEY, new Merge(new SharedRecord(Siblings.NONE, 1), false));
-        assertThat(probe.change(KEY, new Drop(Expected.of(KEY, fromScratch))))
+        assertThat(probe.change(KEY, new DropRecord(ExpectedVersion.of(KEY, fromScratch))))
                 .isEqualTo(Change.Differs.DIFFERS);
         assertThat(probe.found(KEY)).isEqualTo(fromScratch);
     }
@@ -361,13 +366,13 @@ public abstract class SideTableContract {
         harness.engine()
                 .update(
                         hint,
-                        new KeepHint(new SharedRecord(record.siblings(), 3), true),
+                        new StoreHint(new SharedRecord(record.siblings(), 3), true),
                         heard::add);
         harness.runUntil(() -> !heard.isEmpty());
 
-        probe.change(KEY, new Drop(Expected.of(KEY, record)));
+        probe.change(KEY, new DropRecord(ExpectedVersion.of(KEY, record)));
 
-        assertThat(probe.read(KEY)).isEqualTo(Held.Missing.MISSING);
+        assertThat(probe.read(KEY)).isEqualTo(RecordLookup.Missing.MISSING);
         assertThat(harness.engine().hintCounts())
                 .singleElement()
                 .satisfies(count -> assertThat(count.hints()).isEqualTo(1));

@@ -66,7 +66,7 @@ public abstract class StorageEngineContract {
 
     @Test
     void aKeyThatNobodyWroteIsMissing() {
-        assertThat(probe.read(KEY)).isEqualTo(Held.Missing.MISSING);
+        assertThat(probe.read(KEY)).isEqualTo(RecordLookup.Missing.MISSING);
     }
 
     @Test
@@ -117,7 +117,7 @@ public abstract class StorageEngineContract {
     void anUpdateForWhichNobodyWaitsIsDroppedUnapplied() {
         assertThat(probe.outcome(probe.send(KEY, write(null, "v"), () -> false)))
                 .isEqualTo(new UpdateOutcome.Rejected(UpdateOutcome.Cause.EXPIRED));
-        assertThat(probe.read(KEY)).isEqualTo(Held.Missing.MISSING);
+        assertThat(probe.read(KEY)).isEqualTo(RecordLookup.Missing.MISSING);
     }
 
     @Test
@@ -316,7 +316,7 @@ public abstract class StorageEngineContract {
                 assertThat(outcome)
                         .as("update %d", i)
                         .isEqualTo(new UpdateOutcome.Rejected(UpdateOutcome.Cause.OVERLOADED));
-                assertThat(probe.read(key("k" + i))).isEqualTo(Held.Missing.MISSING);
+                assertThat(probe.read(key("k" + i))).isEqualTo(RecordLookup.Missing.MISSING);
             }
         }
         probe.store(KEY, write(null, "room again"));
@@ -335,7 +335,7 @@ public abstract class StorageEngineContract {
         assertThat(outcome).isEqualTo(new UpdateOutcome.Rejected(UpdateOutcome.Cause.FULL));
         assertThat(written).isGreaterThan(10);
         assertThat(harness.engine().statistics().full()).isTrue();
-        assertThat(probe.read(key("k" + written))).isEqualTo(Held.Missing.MISSING);
+        assertThat(probe.read(key("k" + written))).isEqualTo(RecordLookup.Missing.MISSING);
 
         assertThat(probe.found(key("k3")).siblings().values()).hasSize(1);
         for (int i = 0; i < 5; i++) {

@@ -255,10 +255,10 @@ public abstract class StorageReadContract {
         Key damaged = keys.get(17);
         harness.damage(damaged);
 
-        assertThat(probe.read(damaged)).isEqualTo(Held.Damaged.DAMAGED);
+        assertThat(probe.read(damaged)).isEqualTo(RecordLookup.Damaged.DAMAGED);
         List<Scan.Entry> entries = probe.scanAll(PARTITIONER.of(damaged), 3, 1_000);
-        assertThat(entries).contains(new Scan.Entry(damaged, Held.Damaged.DAMAGED));
-        assertThat(entries.stream().filter(entry -> entry.held() instanceof Held.Damaged))
+        assertThat(entries).contains(new Scan.Entry(damaged, RecordLookup.Damaged.DAMAGED));
+        assertThat(entries.stream().filter(entry -> entry.held() instanceof RecordLookup.Damaged))
                 .hasSize(1);
         assertThat(listed("b", NO_PREFIX, null, 10))
                 .as("a damaged record is listed: nobody has said that its key was deleted")

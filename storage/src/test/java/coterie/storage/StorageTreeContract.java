@@ -192,7 +192,7 @@ public abstract class StorageTreeContract {
 
     @Test
     void aDamagedRecordCostsItsPartitionTheTrustAsSoonAsItIsRead() {
-        checkDamage(() -> assertThat(probe.read(KEY)).isEqualTo(Held.Damaged.DAMAGED));
+        checkDamage(() -> assertThat(probe.read(KEY)).isEqualTo(RecordLookup.Damaged.DAMAGED));
     }
 
     @Test
@@ -249,7 +249,7 @@ public abstract class StorageTreeContract {
         StoredRecord deleted = probe.store(KEY, delete());
         assertThat(trees.root(PARTITION).own()).isEqualTo(digest(KEY, deleted));
 
-        UpdateOutcome outcome = probe.update(KEY, new Collect(Expected.of(KEY, deleted)));
+        UpdateOutcome outcome = probe.update(KEY, new Purge(ExpectedVersion.of(KEY, deleted)));
         assertThat(outcome).isEqualTo(new UpdateOutcome.Durable(Change.Remove.REMOVE));
 
         assertThat(trees.root(PARTITION).own()).isEqualTo(VersionDigest.NONE);
@@ -261,7 +261,7 @@ public abstract class StorageTreeContract {
     void aDroppedRecordLeavesItsTree() {
         StoredRecord live = probe.store(KEY, write(null, "v"));
 
-        probe.update(KEY, new Drop(Expected.of(KEY, live)));
+        probe.update(KEY, new DropRecord(ExpectedVersion.of(KEY, live)));
 
         assertThat(trees.root(PARTITION).own()).isEqualTo(VersionDigest.NONE);
         probe.store(KEY, write(null, "again"));
@@ -308,7 +308,7 @@ public abstract class StorageTreeContract {
                         held -> {
                             Siblings siblings = held.siblings();
                             digests.add(
-                                    held instanceof Held.Found found
+                                    held instanceof RecordLookup.Found found
                                             ? digest(KEY, found.record())
                                             : VersionDigest.NONE);
                             assertThat(siblings).isNotNull();

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
-import coterie.storage.merkle.Counted;
 import coterie.storage.merkle.Forest;
 import coterie.storage.merkle.RecordChange;
 import coterie.storage.merkle.Rehash;
+import coterie.storage.merkle.TreeContribution;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeShape;
 import coterie.storage.merkle.TreeView;
@@ -84,9 +84,10 @@ final class TreeProbe {
             List<Integer> leaves = new ArrayList<>();
             for (Scan.Entry entry : probe.scanAll(partition, 1_000, Long.MAX_VALUE)) {
                 Key key = entry.key();
-                if (entry.held() instanceof Held.Found found) {
+                if (entry.held() instanceof RecordLookup.Found found) {
                     StoredRecord record = found.record();
-                    Counted counted = Counted.of(key, record.siblings(), record.copies());
+                    TreeContribution counted =
+                            TreeContribution.of(key, record.siblings(), record.copies());
                     forest.apply(new RecordChange(partition, key, null, counted, false));
                     leaves.add(SHAPE.leafOf(key.hash()));
                 }

@@ -1,7 +1,7 @@
 package coterie.benchmarks.charts;
 
-import coterie.benchmarks.charts.Drawing.Anchor;
-import coterie.benchmarks.charts.Frame.Swatch;
+import coterie.benchmarks.charts.ChartLayout.Swatch;
+import coterie.benchmarks.charts.SvgBuilder.Anchor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -16,11 +16,11 @@ import java.util.Locale;
  * @param groups the group labels, of at most two lines each
  * @param bars at most {@value #MAX_BARS}, each with one reading for each group
  */
-public record BarChart(String title, String y, String x, List<String> groups, List<Bars> bars)
+public record BarChart(String title, String y, String x, List<String> groups, List<BarSeries> bars)
         implements Chart {
 
     /** As many colours as a reader can tell apart. */
-    public static final int MAX_BARS = Drawing.COLOURS;
+    public static final int MAX_BARS = SvgBuilder.COLOURS;
 
     /** How much of a group's room its bars take. */
     private static final double BARS_SHARE = .76;
@@ -35,7 +35,7 @@ public record BarChart(String title, String y, String x, List<String> groups, Li
             throw new IllegalArgumentException(
                     bars.size() + " bars: a group has at most " + MAX_BARS);
         }
-        for (Bars one : bars) {
+        for (BarSeries one : bars) {
             if (one.readings().size() != groups.size()) {
                 throw new IllegalArgumentException(
                         String.format(
@@ -50,15 +50,15 @@ public record BarChart(String title, String y, String x, List<String> groups, Li
 
     @Override
     public String svg() {
-        List<Frame.Entry> legend = new ArrayList<>();
+        List<ChartLayout.Entry> legend = new ArrayList<>();
         for (int i = 0; i < bars.size(); i++) {
-            legend.add(new Frame.Entry(i, Swatch.BAR, bars.get(i).label()));
+            legend.add(new ChartLayout.Entry(i, Swatch.BAR, bars.get(i).label()));
         }
         Scale up =
                 Scale.linear(
-                        Frame.reach(
+                        ChartLayout.reach(
                                 bars.stream().flatMap(one -> one.readings().stream()).toList()));
-        Frame frame = new Frame(title, legend, y, up);
+        ChartLayout frame = new ChartLayout(title, legend, y, up);
         double room = (frame.right() - frame.left()) / Math.max(1, groups.size());
         double width = Math.min(WIDEST_BAR, BARS_SHARE * room / Math.max(1, bars.size()));
         for (int group = 0; group < groups.size(); group++) {
@@ -82,7 +82,8 @@ public record BarChart(String title, String y, String x, List<String> groups, Li
         return frame.drawing().finished();
     }
 
-    private static void draw(Frame frame, int colour, double x, double width, Reading reading) {
+    private static void draw(
+            ChartLayout frame, int colour, double x, double width, MeasuredValue reading) {
         if (!Double.isFinite(reading.value())) {
             frame.drawing().text("quiet", Anchor.MIDDLE, x + width / 2, frame.bottom() - 4, "–");
             return;

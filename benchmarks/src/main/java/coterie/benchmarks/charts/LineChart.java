@@ -1,7 +1,7 @@
 package coterie.benchmarks.charts;
 
-import coterie.benchmarks.charts.Drawing.Anchor;
-import coterie.benchmarks.charts.Frame.Swatch;
+import coterie.benchmarks.charts.ChartLayout.Swatch;
+import coterie.benchmarks.charts.SvgBuilder.Anchor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.DoubleStream;
@@ -16,11 +16,11 @@ import java.util.stream.Stream;
  * @param series at most {@value #MAX_SOLID} solid ones; the first must be solid
  * @param marks markers on the x axis, within or beyond the range of the points
  */
-public record LineChart(String title, Axis x, Axis y, List<Series> series, List<Mark> marks)
+public record LineChart(String title, Axis x, Axis y, List<Series> series, List<AxisMarker> marks)
         implements Chart {
 
     /** As many colours as a reader can tell apart. */
-    public static final int MAX_SOLID = Drawing.COLOURS;
+    public static final int MAX_SOLID = SvgBuilder.COLOURS;
 
     /** A line of more points than these shows none of them as a mark. */
     private static final int MAX_MARKED_POINTS = 40;
@@ -50,26 +50,26 @@ public record LineChart(String title, Axis x, Axis y, List<Series> series, List<
                 x.over(
                         DoubleStream.concat(
                                         points().mapToDouble(Point::x),
-                                        marks.stream().mapToDouble(Mark::x))
+                                        marks.stream().mapToDouble(AxisMarker::x))
                                 .toArray());
-        Scale up = y.over(Frame.reach(points().map(Point::y).toList()));
-        List<Frame.Entry> legend = new ArrayList<>();
+        Scale up = y.over(ChartLayout.reach(points().map(Point::y).toList()));
+        List<ChartLayout.Entry> legend = new ArrayList<>();
         int[] colours = colours();
         for (int i = 0; i < colours.length; i++) {
             Series one = series.get(i);
             legend.add(
-                    new Frame.Entry(
+                    new ChartLayout.Entry(
                             colours[i], one.isDashed() ? Swatch.DASHED : Swatch.LINE, one.label()));
         }
-        Frame frame = new Frame(title, legend, y.label(), up);
-        Drawing drawing = frame.drawing();
+        ChartLayout frame = new ChartLayout(title, legend, y.label(), up);
+        SvgBuilder drawing = frame.drawing();
         for (double tick : across.ticks()) {
             double place = place(frame, across, tick);
             drawing.line("grid", place, frame.top(), place, frame.bottom());
             drawing.text("quiet", Anchor.MIDDLE, place, frame.bottom() + 18, Scale.written(tick));
         }
         frame.footing(x.label());
-        for (Mark mark : marks) {
+        for (AxisMarker mark : marks) {
             double place = place(frame, across, mark.x());
             drawing.line("mark", place, frame.top(), place, frame.bottom());
             drawing.text("quiet", Anchor.START, place + 5, frame.top() + 12, mark.label());
@@ -94,11 +94,11 @@ public record LineChart(String title, Axis x, Axis y, List<Series> series, List<
         return colours;
     }
 
-    private static double place(Frame frame, Scale across, double value) {
+    private static double place(ChartLayout frame, Scale across, double value) {
         return frame.left() + across.share(value) * (frame.right() - frame.left());
     }
 
-    private static void draw(Series series, int colour, Frame frame, Scale across, Scale up) {
+    private static void draw(Series series, int colour, ChartLayout frame, Scale across, Scale up) {
         String look = (series.isDashed() ? "line dashed c" : "line c") + colour;
         boolean isMarked = !series.isDashed() && series.points().size() <= MAX_MARKED_POINTS;
         List<double[]> unbroken = new ArrayList<>();
@@ -119,7 +119,7 @@ public record LineChart(String title, Axis x, Axis y, List<Series> series, List<
         marked.forEach(place -> frame.drawing().point(colour, place[0], place[1]));
     }
 
-    private static void path(Drawing drawing, String look, List<double[]> places) {
+    private static void path(SvgBuilder drawing, String look, List<double[]> places) {
         if (places.size() > 1) {
             drawing.path(look, places);
         }

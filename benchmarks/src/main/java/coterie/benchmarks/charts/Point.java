@@ -6,10 +6,10 @@ package coterie.benchmarks.charts;
  * @param x finite
  * @param y the value measured at x
  */
-public record Point(double x, Reading y) {
+public record Point(double x, MeasuredValue y) {
 
     /** Without a spread. */
     public Point(double x, double y) {
-        this(x, Reading.of(y));
+        this(x, MeasuredValue.of(y));
     }
 }

@@ -1,13 +1,16 @@
 package coterie.benchmarks.charts;
 
-import coterie.consensus.simulation.Play;
+import coterie.consensus.simulation.ProtocolTrace;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A sequence diagram of a {@link Play}, with the text of each step beside its lanes and arrows. */
-public record SequenceChart(Play play) implements Chart {
+/**
+ * A sequence diagram of a {@link ProtocolTrace}, with the text of each step beside its lanes and
+ * arrows.
+ */
+public record SequenceChart(ProtocolTrace play) implements Chart {
     private static final int TIME_COLUMNS = 11;
     private static final int LANE_COLUMNS = 6;
     private static final int ROW_PIXELS = 18;
@@ -50,7 +53,7 @@ public record SequenceChart(Play play) implements Chart {
         return " ".repeat(Math.max(0, TIME_COLUMNS - 2 - time.length())) + time + "  " + rest;
     }
 
-    private String lanes(Play.Step step) {
+    private String lanes(ProtocolTrace.Step step) {
         char[] cells =
                 ("│" + " ".repeat(LANE_COLUMNS - 1))
                         .repeat(play.lanes().size())
@@ -80,34 +83,34 @@ public record SequenceChart(Play play) implements Chart {
         int words = x(play.lanes().getLast()) + LANE_PIXELS / 2;
         double width =
                 Math.max(
-                        words + widest(play.steps().stream().map(Play.Step::text)),
+                        words + widest(play.steps().stream().map(ProtocolTrace.Step::text)),
                         MARGIN_PIXELS + widest(Stream.concat(heading.stream(), ending().stream())));
         int top = (heading.size() + 2) * ROW_PIXELS;
         int bottom = top + (play.steps().size() + 1) * ROW_PIXELS;
-        Drawing drawing =
-                new Drawing(
+        SvgBuilder drawing =
+                new SvgBuilder(
                         (int) width + MARGIN_PIXELS,
                         bottom + (ending().size() + 1) * ROW_PIXELS,
                         title());
         write(drawing, heading, ROW_PIXELS / 3);
         drawing.text(
-                "quiet", Drawing.Anchor.END, FIRST_LANE_PIXELS - 2 * MARGIN_PIXELS, top, unit());
+                "quiet", SvgBuilder.Anchor.END, FIRST_LANE_PIXELS - 2 * MARGIN_PIXELS, top, unit());
         for (String lane : play.lanes()) {
-            drawing.text("title", Drawing.Anchor.MIDDLE, x(lane), top, lane);
+            drawing.text("title", SvgBuilder.Anchor.MIDDLE, x(lane), top, lane);
             drawing.line("grid", x(lane), top + 6, x(lane), bottom);
         }
         int y = top;
-        for (Play.Step step : play.steps()) {
+        for (ProtocolTrace.Step step : play.steps()) {
             y += ROW_PIXELS;
             drawing.text(
                     "quiet",
-                    Drawing.Anchor.END,
+                    SvgBuilder.Anchor.END,
                     FIRST_LANE_PIXELS - 2 * MARGIN_PIXELS,
                     y + 4,
                     step.millis());
             drawing.text(
                     step.to() == null ? "quiet" : "",
-                    Drawing.Anchor.START,
+                    SvgBuilder.Anchor.START,
                     words,
                     y + 4,
                     step.text());
@@ -118,28 +121,28 @@ public record SequenceChart(Play play) implements Chart {
     }
 
     private static double widest(Stream<String> texts) {
-        return texts.mapToDouble(Drawing::width).max().orElse(0);
+        return texts.mapToDouble(SvgBuilder::width).max().orElse(0);
     }
 
-    private static void write(Drawing drawing, List<String> lines, int below) {
+    private static void write(SvgBuilder drawing, List<String> lines, int below) {
         for (int i = 0; i < lines.size(); i++) {
             drawing.text(
                     "",
-                    Drawing.Anchor.START,
+                    SvgBuilder.Anchor.START,
                     MARGIN_PIXELS,
                     below + (i + 1) * ROW_PIXELS,
                     lines.get(i));
         }
     }
 
-    private void draw(Drawing drawing, Play.Step step, int y) {
+    private void draw(SvgBuilder drawing, ProtocolTrace.Step step, int y) {
         String receiver = step.to();
         if (receiver != null) {
             int tip = x(receiver);
             int back = tip + 7 * Integer.signum(x(step.from()) - tip);
             if (step.lost()) {
                 drawing.line("line dashed c1", x(step.from()), y, back, y);
-                drawing.text("title", Drawing.Anchor.MIDDLE, back, y + 5, "×");
+                drawing.text("title", SvgBuilder.Anchor.MIDDLE, back, y + 5, "×");
             } else {
                 drawing.line("line c0", x(step.from()), y, tip, y);
                 drawing.path(

@@ -9,8 +9,8 @@
  *
  * <p>Read {@link coterie.benchmarks.charts.LineChart} and {@link
  * coterie.benchmarks.charts.BarChart} first, then {@link coterie.benchmarks.charts.Scale}, which
- * maps values to positions, {@link coterie.benchmarks.charts.Frame} and {@link
- * coterie.benchmarks.charts.Drawing}.
+ * maps values to positions, {@link coterie.benchmarks.charts.ChartLayout} and {@link
+ * coterie.benchmarks.charts.SvgBuilder}.
  *
  * <p>This package knows nothing about what is measured, or about any file but the one that it
  * writes.

@@ -9,17 +9,17 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Draws the growth results as one logarithmic chart for each {@link Axis}. */
+/** Draws the growth results as one logarithmic chart for each {@link GrowthDimension}. */
 final class GrowthCharts {
 
     private GrowthCharts() {}
 
     /** One for each axis that was measured, by its name. */
-    static Map<String, LineChart> of(Map<Growth.Case, Runs<RunResult>> costs) {
+    static Map<String, LineChart> of(Map<GrowthBenchmark.Case, Runs<RunResult>> costs) {
         Map<String, LineChart> charts = new LinkedHashMap<>();
-        for (Axis axis : Axis.values()) {
+        for (GrowthDimension axis : GrowthDimension.values()) {
             List<Series> series = new ArrayList<>();
-            for (Request request : Request.values()) {
+            for (GrowthRequest request : GrowthRequest.values()) {
                 List<coterie.benchmarks.charts.Point> points = new ArrayList<>();
                 costs.forEach((one, cost) -> {
                     if (one.point().axis() == axis && one.request() == request) {
@@ -38,7 +38,7 @@ final class GrowthCharts {
         return charts;
     }
 
-    private static LineChart chart(Axis axis, List<Series> series) {
+    private static LineChart chart(GrowthDimension axis, List<Series> series) {
         return new LineChart(
                 axis.title(),
                 coterie.benchmarks.charts.Axis.logarithmic(axis.unit()),

@@ -2,7 +2,7 @@ package coterie.benchmarks.growth;
 
 import coterie.benchmarks.harness.BenchmarkCommand;
 import coterie.benchmarks.harness.LauncherOption;
-import coterie.benchmarks.harness.Progress;
+import coterie.benchmarks.harness.ProgressPrinter;
 import coterie.benchmarks.harness.Runs;
 import coterie.benchmarks.harness.TableOptions;
 import coterie.benchmarks.load.RunResult;
@@ -84,11 +84,11 @@ public final class GrowthCommand extends BenchmarkCommand {
 
     @Override
     protected int run() throws IOException, InterruptedException {
-        Progress progress = new Progress(err());
-        Growth growth = new Growth(extent(), launcher.words(), progress);
-        Map<Growth.Case, Runs<RunResult>> costs = new LinkedHashMap<>();
+        ProgressPrinter progress = new ProgressPrinter(err());
+        GrowthBenchmark growth = new GrowthBenchmark(extent(), launcher.words(), progress);
+        Map<GrowthBenchmark.Case, Runs<RunResult>> costs = new LinkedHashMap<>();
         List<String> failed = new ArrayList<>();
-        for (Axis axis : axes()) {
+        for (GrowthDimension axis : axes()) {
             try {
                 costs.putAll(
                         growth.measure(axis, values.isEmpty() ? axis.values(isShort) : values));
@@ -106,20 +106,20 @@ public final class GrowthCommand extends BenchmarkCommand {
         return failed.isEmpty() ? 0 : 1;
     }
 
-    private Growth.Extent extent() {
+    private GrowthBenchmark.Extent extent() {
         Double given = seconds;
         double measured = given == null ? (isShort ? 0.5 : 1.5) : given;
         if (runs < 1 || clients < 1 || measured <= 0) {
             throw new IllegalArgumentException("--runs, --clients and --seconds must be above 0");
         }
-        return new Growth.Extent(
+        return new GrowthBenchmark.Extent(
                 runs, clients, duration(WARMUP_SHARE * measured), duration(measured));
     }
 
-    private List<Axis> axes() {
-        List<Axis> axes =
+    private List<GrowthDimension> axes() {
+        List<GrowthDimension> axes =
                 only.isEmpty()
-                        ? List.of(Axis.values())
+                        ? List.of(GrowthDimension.values())
                         : only.stream().map(GrowthCommand::axis).toList();
         if (!values.isEmpty() && axes.size() != 1) {
             throw new IllegalArgumentException("--values needs one axis, chosen by --only");
@@ -127,9 +127,9 @@ public final class GrowthCommand extends BenchmarkCommand {
         return axes;
     }
 
-    private static Axis axis(String label) {
+    private static GrowthDimension axis(String label) {
         try {
-            return Axis.valueOf(label.toUpperCase(Locale.ROOT));
+            return GrowthDimension.valueOf(label.toUpperCase(Locale.ROOT));
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
                     "--only '" + label + "' is not one of keys, siblings, bytes, nodes, partitions",

@@ -2,10 +2,10 @@ package coterie.benchmarks.growth;
 
 import static coterie.benchmarks.harness.Formats.format;
 
-import coterie.benchmarks.growth.Growth.Case;
+import coterie.benchmarks.growth.GrowthBenchmark.Case;
+import coterie.benchmarks.harness.ResultTable;
 import coterie.benchmarks.harness.Runs;
-import coterie.benchmarks.harness.Table;
-import coterie.benchmarks.load.Operation;
+import coterie.benchmarks.load.ClientOperation;
 import coterie.benchmarks.load.RunResult;
 import java.io.PrintWriter;
 import java.util.List;
@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 
-/** Prints the growth results as one table for each {@link Axis}. */
+/** Prints the growth results as one table for each {@link GrowthDimension}. */
 final class GrowthTable {
 
     private final Map<Case, Runs<RunResult>> costs;
@@ -30,8 +30,8 @@ final class GrowthTable {
     }
 
     void markdown(PrintWriter out) {
-        for (Axis axis : Axis.values()) {
-            List<Point> points =
+        for (GrowthDimension axis : GrowthDimension.values()) {
+            List<GrowthPoint> points =
                     costs.keySet().stream()
                             .map(Case::point)
                             .filter(point -> point.axis() == axis)
@@ -51,22 +51,22 @@ final class GrowthTable {
         out.flush();
     }
 
-    private void markdown(Axis axis, List<Point> points, PrintWriter out) {
+    private void markdown(GrowthDimension axis, List<GrowthPoint> points, PrintWriter out) {
 
-        Point reference =
+        GrowthPoint reference =
                 points.stream()
                         .filter(point -> point.value() == axis.reference())
                         .findFirst()
                         .orElse(points.getFirst());
-        Table<Point> table =
-                new Table<Point>()
-                        .column(axis.unit(), "%,d", Point::value)
+        ResultTable<GrowthPoint> table =
+                new ResultTable<GrowthPoint>()
+                        .column(axis.unit(), "%,d", GrowthPoint::value)
                         .column(
                                 "bytes read",
                                 "%,.0f",
-                                point -> bytesRead(new Case(point, Request.READ_QUORUM)));
-        for (Request request : Request.values()) {
-            Function<Point, Case> at = point -> new Case(point, request);
+                                point -> bytesRead(new Case(point, GrowthRequest.READ_QUORUM)));
+        for (GrowthRequest request : GrowthRequest.values()) {
+            Function<GrowthPoint, Case> at = point -> new Case(point, request);
             double base = micros(at.apply(reference));
             table.column(request.label() + ": server µs", "%.1f", at.andThen(this::micros))
                     .column("×", "%.2f", at.andThen(one -> micros(one) / base))
@@ -80,7 +80,7 @@ final class GrowthTable {
 
     /** Prints a line for each point and request. */
     void csv(PrintWriter out) {
-        new Table<Case>()
+        new ResultTable<Case>()
                 .column("axis", one -> one.point().axis().label())
                 .column("value", one -> one.point().value())
                 .column("nodes", one -> one.point().nodes().count())
@@ -131,7 +131,7 @@ final class GrowthTable {
         return runs(one)
                 .median(run ->
                         (double) run.tally().bytesRead()
-                                / Math.max(1, run.operations(Operation.Kind.READ)));
+                                / Math.max(1, run.operations(ClientOperation.Kind.READ)));
     }
 
     private static long failures(Runs<RunResult> runs) {

@@ -3,14 +3,14 @@ package coterie.benchmarks.growth;
 import static coterie.benchmarks.harness.Formats.format;
 
 import coterie.benchmarks.harness.Ports;
-import coterie.benchmarks.harness.Progress;
-import coterie.benchmarks.load.Generator;
-import coterie.benchmarks.load.Loading;
-import coterie.benchmarks.load.LoadingOrder;
+import coterie.benchmarks.harness.ProgressPrinter;
+import coterie.benchmarks.load.LoadGenerator;
+import coterie.benchmarks.load.PreloadOrder;
+import coterie.benchmarks.load.PreloadWorkload;
 import coterie.benchmarks.load.ProcessCluster;
 import coterie.benchmarks.load.Quorums;
 import coterie.benchmarks.load.RunResult;
-import coterie.benchmarks.load.Subject;
+import coterie.benchmarks.load.SystemUnderTest;
 import coterie.benchmarks.load.Workload;
 import java.io.IOException;
 import java.time.Duration;
@@ -23,8 +23,9 @@ import java.util.SplittableRandom;
 import java.util.function.Supplier;
 
 /**
- * A cluster that is preloaded with the data of some {@link Point}s. Many clients load it while it
- * syncs only periodically. It is then restarted with the default durability, to be measured.
+ * A cluster that is preloaded with the data of some {@link GrowthPoint}s. Many clients load it
+ * while it syncs only periodically. It is then restarted with the default durability, to be
+ * measured.
  */
 final class LoadedCluster implements AutoCloseable {
     /** Progress is shown every five seconds. */
@@ -42,11 +43,11 @@ final class LoadedCluster implements AutoCloseable {
     private static final List<String> LOADING_FLAGS =
             List.of("-XX:-UseZGC", "-XX:+UseParallelGC", "-Xmx1g", "-da:coterie...");
 
-    private final Point.Nodes nodes;
+    private final GrowthPoint.Nodes nodes;
     private final int httpPort;
     private final ProcessCluster cluster;
-    private final Map<Point, Keyspace> keyspaces = new HashMap<>();
-    private final Map<Point, Subject> subjects = new HashMap<>();
+    private final Map<GrowthPoint, GrowthKeyspace> keyspaces = new HashMap<>();
+    private final Map<GrowthPoint, SystemUnderTest> subjects = new HashMap<>();
     private final SplittableRandom random = new SplittableRandom(1);
 
     /**
@@ -54,7 +55,7 @@ final class LoadedCluster implements AutoCloseable {
      *
      * @param launcher runs Coterie's commands
      */
-    LoadedCluster(Point.Nodes nodes, List<String> launcher) throws IOException {
+    LoadedCluster(GrowthPoint.Nodes nodes, List<String> launcher) throws IOException {
         this.nodes = nodes;
         this.httpPort = Ports.free(nodes.count()).getFirst();
         this.cluster = new ProcessCluster(launcher);
@@ -66,29 +67,31 @@ final class LoadedCluster implements AutoCloseable {
      *
      * @throws IOException if the nodes do not start, or a key cannot be loaded
      */
-    void load(List<Point> points, Progress progress) throws IOException, InterruptedException {
+    void load(List<GrowthPoint> points, ProgressPrinter progress)
+            throws IOException, InterruptedException {
         start(LOADING_SETTINGS, LOADING_FLAGS);
-        for (Point point : points) {
+        for (GrowthPoint point : points) {
             load(point, progress);
         }
         if (!cluster.stop(TIMEOUT)) {
             throw new IOException("the cluster did not stop as it should");
         }
         start(List.of(), List.of());
-        for (Point point : points) {
-            Subject subject = subject(point);
+        for (GrowthPoint point : points) {
+            SystemUnderTest subject = subject(point);
             walk(point, subject);
             subjects.put(point, subject);
         }
     }
 
-    private void load(Point point, Progress progress) throws IOException, InterruptedException {
-        Point.Contents contents = point.contents();
-        Keyspace keyspace = new Keyspace(contents);
-        Loading loading = keyspace.loading(order(point));
-        Subject subject = subject(point);
-        Generator.Requests writes =
-                new Generator.Requests(
+    private void load(GrowthPoint point, ProgressPrinter progress)
+            throws IOException, InterruptedException {
+        GrowthPoint.Contents contents = point.contents();
+        GrowthKeyspace keyspace = new GrowthKeyspace(contents);
+        PreloadWorkload loading = keyspace.loading(order(point));
+        SystemUnderTest subject = subject(point);
+        LoadGenerator.Requests writes =
+                new LoadGenerator.Requests(
                         point.bucket(),
                         Quorums.DEFAULTS.with(Quorums.Setting.w, "all"),
                         contents.valueBytes(),
@@ -99,7 +102,7 @@ final class LoadedCluster implements AutoCloseable {
                         format(
                                 "loaded %,d of %,d keys of %s",
                                 loading.loaded(), contents.keys(), point.bucket());
-        new Generator(subject, 1)
+        new LoadGenerator(subject, 1)
                 .exhaust(writes, _ -> loading.share(), progress.every(POLLS_PER_MESSAGE, status));
         if (loading.givenUp() > 0) {
             throw new IOException(
@@ -116,19 +119,19 @@ final class LoadedCluster implements AutoCloseable {
     }
 
     /** All replicas of a key read it. */
-    private void walk(Point point, Subject subject) throws InterruptedException {
+    private void walk(GrowthPoint point, SystemUnderTest subject) throws InterruptedException {
         Workload walk = Objects.requireNonNull(keyspaces.get(point)).walk(order(point));
-        Generator.Requests reads =
-                new Generator.Requests(
+        LoadGenerator.Requests reads =
+                new LoadGenerator.Requests(
                         point.bucket(),
                         Quorums.DEFAULTS.with(Quorums.Setting.r, "all"),
                         point.contents().valueBytes(),
                         FEW_CLIENTS);
-        new Generator(subject, 1).exhaust(reads, _ -> walk, () -> {});
+        new LoadGenerator(subject, 1).exhaust(reads, _ -> walk, () -> {});
     }
 
-    private LoadingOrder order(Point point) {
-        return new LoadingOrder(point.bucket(), point.contents().keys(), nodes.partitions());
+    private PreloadOrder order(GrowthPoint point) {
+        return new PreloadOrder(point.bucket(), point.contents().keys(), nodes.partitions());
     }
 
     /** Many where there are many keys: then many writes share a commit. */
@@ -136,18 +139,23 @@ final class LoadedCluster implements AutoCloseable {
         return Math.clamp(keys / KEYS_PER_CLIENT, FEW_CLIENTS, MAX_CONNECTIONS / nodes.count());
     }
 
-    private Subject subject(Point point) throws IOException, InterruptedException {
+    private SystemUnderTest subject(GrowthPoint point) throws IOException, InterruptedException {
         return cluster.holders(point.bucket(), point.contents().keys());
     }
 
     /** Measures one kind of request at a point that was loaded. */
-    RunResult measure(Point point, Request request, int clients, Duration warmup, Duration measured)
+    RunResult measure(
+            GrowthPoint point,
+            GrowthRequest request,
+            int clients,
+            Duration warmup,
+            Duration measured)
             throws InterruptedException {
-        Keyspace keyspace = Objects.requireNonNull(keyspaces.get(point));
-        Generator generator =
-                new Generator(Objects.requireNonNull(subjects.get(point)), random.nextLong());
+        GrowthKeyspace keyspace = Objects.requireNonNull(keyspaces.get(point));
+        LoadGenerator generator =
+                new LoadGenerator(Objects.requireNonNull(subjects.get(point)), random.nextLong());
         return generator.measure(
-                new Generator.Requests(
+                new LoadGenerator.Requests(
                         point.bucket(), request.quorums(), point.contents().valueBytes(), clients),
                 client ->
                         switch (request.kind()) {

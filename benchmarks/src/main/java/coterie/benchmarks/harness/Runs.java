@@ -1,6 +1,6 @@
 package coterie.benchmarks.harness;
 
-import coterie.benchmarks.charts.Reading;
+import coterie.benchmarks.charts.MeasuredValue;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -67,8 +67,8 @@ public class Runs<R> {
     }
 
     /** The median with the minimum and maximum. */
-    public Reading reading(ToDoubleFunction<R> figure) {
-        return new Reading(median(figure), min(figure), max(figure));
+    public MeasuredValue reading(ToDoubleFunction<R> figure) {
+        return new MeasuredValue(median(figure), min(figure), max(figure));
     }
 
     private double[] sorted(ToDoubleFunction<R> figure) {

@@ -67,7 +67,7 @@ public final class TableOptions {
         String typed = typed(command.getParseResult().originalArgs());
         StringWriter text = new StringWriter();
         PrintWriter writer = new PrintWriter(text);
-        Circumstances.of(typed).forEach(line -> writer.println("- " + line));
+        RunMetadata.of(typed).forEach(line -> writer.println("- " + line));
         markdown.accept(writer);
         writer.flush();
         PrintWriter out = command.getOut();

@@ -14,10 +14,10 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An event loop that drives many {@link Client}s from one thread. It assigns each due request to an
- * idle client and waits for responses.
+ * An event loop that drives many {@link LoadClient}s from one thread. It assigns each due request
+ * to an idle client and waits for responses.
  */
-final class ClientLoop implements Callable<Tallies> {
+final class ClientLoop implements Callable<IntervalStats> {
     /*
      * A selector of the JDK itself and not a client library, because the generator shares the cores with the servers:
      * what it spends on a request is missing there. It has no fair queueing, pipelining or TLS, and needs none.
@@ -36,14 +36,14 @@ final class ClientLoop implements Callable<Tallies> {
 
     private static final int INPUT_BYTES = 256 * 1024;
 
-    private final List<Client> clients;
-    private final Arrivals arrivals;
-    private final Window window;
+    private final List<LoadClient> clients;
+    private final ArrivalSchedule arrivals;
+    private final MeasurementWindow window;
     private final long timeoutNanos;
-    private final Tallies tallies;
+    private final IntervalStats tallies;
     private final ByteBuffer input = ByteBuffer.allocate(INPUT_BYTES);
-    private final ArrayDeque<Client> idle;
-    private final ArrayDeque<Client> resting = new ArrayDeque<>();
+    private final ArrayDeque<LoadClient> idle;
+    private final ArrayDeque<LoadClient> resting = new ArrayDeque<>();
     private long nextSweepNanos;
     private int inFlight;
 
@@ -52,11 +52,11 @@ final class ClientLoop implements Callable<Tallies> {
      * @param tallies count what lies in the window
      */
     ClientLoop(
-            List<Client> clients,
-            Arrivals arrivals,
-            Window window,
+            List<LoadClient> clients,
+            ArrivalSchedule arrivals,
+            MeasurementWindow window,
             long timeoutNanos,
-            Tallies tallies) {
+            IntervalStats tallies) {
         this.clients = clients;
         this.arrivals = arrivals;
         this.window = window;
@@ -70,7 +70,7 @@ final class ClientLoop implements Callable<Tallies> {
      * ended.
      */
     @Override
-    public Tallies call() throws IOException {
+    public IntervalStats call() throws IOException {
         try (Selector selector = Selector.open()) {
             long now = System.nanoTime();
             nextSweepNanos = now;
@@ -82,7 +82,7 @@ final class ClientLoop implements Callable<Tallies> {
             arrivals.giveUpBefore(window.endNanos(), this::notSent);
             return tallies;
         } finally {
-            clients.forEach(Client::close);
+            clients.forEach(LoadClient::close);
         }
     }
 
@@ -97,7 +97,7 @@ final class ClientLoop implements Callable<Tallies> {
             if (intended - now > 0) {
                 return true;
             }
-            Client client = idle.poll();
+            LoadClient client = idle.poll();
             if (client.prepare()) {
                 arrivals.taken();
                 send(client, selector, intended, now);
@@ -106,7 +106,7 @@ final class ClientLoop implements Callable<Tallies> {
         return inFlight > 0 || !resting.isEmpty();
     }
 
-    private void send(Client client, Selector selector, long intended, long now) {
+    private void send(LoadClient client, Selector selector, long intended, long now) {
         inFlight++;
         try {
             client.send(selector, intended, now);
@@ -128,9 +128,9 @@ final class ClientLoop implements Callable<Tallies> {
 
     private void ready(SelectionKey key) {
         Connection connection = (Connection) key.attachment();
-        Client client = connection.client();
+        LoadClient client = connection.client();
         try {
-            Answer answer = client.proceed(connection, input);
+            ServerResponse answer = client.proceed(connection, input);
             if (answer != null) {
                 answered(client, answer);
             }
@@ -139,8 +139,8 @@ final class ClientLoop implements Callable<Tallies> {
         }
     }
 
-    private void answered(Client client, Answer answer) {
-        Tally tally = tallies.at(client.intendedNanos());
+    private void answered(LoadClient client, ServerResponse answer) {
+        OperationStats tally = tallies.at(client.intendedNanos());
         if (tally != null) {
             tally.answered(client.operation(), answer, System.nanoTime() - client.intendedNanos());
         }
@@ -149,7 +149,7 @@ final class ClientLoop implements Callable<Tallies> {
         idle.add(client);
     }
 
-    private void failed(Client client, String kind, long now) {
+    private void failed(LoadClient client, String kind, long now) {
         count(kind, client.intendedNanos());
         client.failed(now + REST_NANOS);
         inFlight--;
@@ -157,22 +157,22 @@ final class ClientLoop implements Callable<Tallies> {
     }
 
     private void sweep(long now) {
-        for (Client rested = rested(now); rested != null; rested = rested(now)) {
+        for (LoadClient rested = rested(now); rested != null; rested = rested(now)) {
             idle.add(rested);
         }
         if (now - nextSweepNanos < 0) {
             return;
         }
         nextSweepNanos = now + TimeUnit.MILLISECONDS.toNanos(SWEEP_MILLIS);
-        for (Client client : clients) {
+        for (LoadClient client : clients) {
             if (client.inFlight() && now - client.sentNanos() > timeoutNanos) {
                 failed(client, "no answer", now);
             }
         }
     }
 
-    private @Nullable Client rested(long now) {
-        Client first = resting.peek();
+    private @Nullable LoadClient rested(long now) {
+        LoadClient first = resting.peek();
         return first != null && now - first.restsUntilNanos() >= 0 ? resting.poll() : null;
     }
 
@@ -182,7 +182,7 @@ final class ClientLoop implements Callable<Tallies> {
     }
 
     private void count(String failure, long intendedNanos) {
-        Tally tally = tallies.at(intendedNanos);
+        OperationStats tally = tallies.at(intendedNanos);
         if (tally != null) {
             tally.failed(failure);
         }

@@ -38,13 +38,14 @@ public final class ClusterOptions {
      *
      * @throws IOException if it cannot be asked what must be known
      */
-    public Subject cluster(String bucket, int keys) throws IOException, InterruptedException {
+    public SystemUnderTest cluster(String bucket, int keys)
+            throws IOException, InterruptedException {
         List<Endpoint> endpoints = urls.stream().map(Endpoint::parse).toList();
-        try (ClusterView view = new ClusterView(endpoints)) {
+        try (AdminProbe view = new AdminProbe(endpoints)) {
             Routing routing =
                     ownerOnly ? view.holders(bucket, keys) : new Routing.Spread(endpoints.size());
             CpuTime processes = serverPids.isEmpty() ? view.processes() : new CpuTime(serverPids);
-            return new Subject(endpoints, routing, processes);
+            return new SystemUnderTest(endpoints, routing, processes);
         }
     }
 }

@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class Connection {
     private final Endpoint endpoint;
-    private final Client client;
-    private final Function<Endpoint, Protocol.Conversation> conversations;
-    private Protocol.@Nullable Conversation conversation;
+    private final LoadClient client;
+    private final Function<Endpoint, WireProtocol.ClientCodec> conversations;
+    private WireProtocol.@Nullable ClientCodec conversation;
     private @Nullable SocketChannel channel;
     private @Nullable SelectionKey key;
     private @Nullable ByteBuffer request;
@@ -29,14 +29,14 @@ final class Connection {
      */
     Connection(
             Endpoint endpoint,
-            Client client,
-            Function<Endpoint, Protocol.Conversation> conversations) {
+            LoadClient client,
+            Function<Endpoint, WireProtocol.ClientCodec> conversations) {
         this.conversations = conversations;
         this.endpoint = endpoint;
         this.client = client;
     }
 
-    Client client() {
+    LoadClient client() {
         return client;
     }
 
@@ -45,7 +45,7 @@ final class Connection {
      *
      * @throws IOException if that is known at once to be impossible; the connection is closed then
      */
-    void send(Operation operation, ByteBuffer request, Selector selector) throws IOException {
+    void send(ClientOperation operation, ByteBuffer request, Selector selector) throws IOException {
         this.request = request;
 
         try {
@@ -68,7 +68,7 @@ final class Connection {
      * @return the answer, if that is complete now
      * @throws IOException if the connection failed; it is closed then
      */
-    @Nullable Answer proceed(ByteBuffer input) throws IOException {
+    @Nullable ServerResponse proceed(ByteBuffer input) throws IOException {
         SocketChannel open = channel;
         if (open == null) {
             return null;
@@ -130,7 +130,7 @@ final class Connection {
         }
     }
 
-    private @Nullable Answer read(SocketChannel open, ByteBuffer input) throws IOException {
+    private @Nullable ServerResponse read(SocketChannel open, ByteBuffer input) throws IOException {
         int count = open.read(input.clear());
         if (count < 0) {
             throw new EOFException("the server closed the connection");
@@ -141,7 +141,7 @@ final class Connection {
         if (request == null || conversation == null) {
             throw new MalformedResponse("bytes that no request asked for");
         }
-        Answer answer = conversation.decode(input.flip());
+        ServerResponse answer = conversation.decode(input.flip());
         if (answer == null) {
             return null;
         }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 public final class Contexts {
     private final int perClient;
     private final @Nullable String[] byKey;
-    private final List<LastContexts> byClient = new ArrayList<>();
+    private final List<LruContextCache> byClient = new ArrayList<>();
     private boolean loaded;
 
     /**
@@ -31,9 +31,9 @@ public final class Contexts {
     }
 
     /** Those of the client of the given number. */
-    HeldContexts of(int client) {
+    ContextCache of(int client) {
         while (byClient.size() <= client) {
-            byClient.add(new LastContexts(perClient, byKey));
+            byClient.add(new LruContextCache(perClient, byKey));
         }
         return byClient.get(client);
     }
@@ -42,8 +42,8 @@ public final class Contexts {
      * What all clients know together: of every key the context of its last answer, so that a write
      * covers all but what is in progress at the same time. May be used by several threads.
      */
-    HeldContexts shared() {
-        return new HeldContexts() {
+    ContextCache shared() {
+        return new ContextCache() {
             @Override
             public @Nullable String of(int key) {
                 return byKey[key];
@@ -57,9 +57,9 @@ public final class Contexts {
     }
 
     /** A loading that leaves behind the contexts from which every client begins. */
-    Loading loading(int valueBytes, boolean fresh, IntUnaryOperator order) {
+    PreloadWorkload loading(int valueBytes, boolean fresh, IntUnaryOperator order) {
         loaded = true;
-        return Loading.ofValues(byKey, valueBytes, fresh, order);
+        return PreloadWorkload.ofValues(byKey, valueBytes, fresh, order);
     }
 
     /** Whether every key has been given a value. */

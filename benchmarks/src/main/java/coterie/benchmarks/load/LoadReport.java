@@ -6,10 +6,10 @@ import static coterie.benchmarks.harness.Formats.number;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.benchmarks.charts.BarChart;
-import coterie.benchmarks.charts.Bars;
+import coterie.benchmarks.charts.BarSeries;
 import coterie.benchmarks.charts.Chart;
-import coterie.benchmarks.harness.Table;
-import coterie.benchmarks.load.Operation.Kind;
+import coterie.benchmarks.harness.ResultTable;
+import coterie.benchmarks.load.ClientOperation.Kind;
 import java.io.PrintWriter;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -35,17 +35,17 @@ public final class LoadReport {
     /** The reads or the writes of a run or a summary. */
     private record OfKind<T>(T source, Kind kind) {}
 
-    private final Plan plan;
+    private final LoadPlan plan;
     private final List<RunResult> results;
-    private final List<Summary> summaries;
+    private final List<VariantSummary> summaries;
 
     /**
      * @param results at least one
      */
-    public LoadReport(Plan plan, List<RunResult> results) {
+    public LoadReport(LoadPlan plan, List<RunResult> results) {
         this.plan = plan;
         this.results = List.copyOf(results);
-        this.summaries = Summary.of(results);
+        this.summaries = VariantSummary.of(results);
     }
 
     public void print(Format format, PrintWriter out) {
@@ -63,18 +63,18 @@ public final class LoadReport {
                         .mapToInt(row -> row.name().length())
                         .reduce(LATENCY.length(), Math::max);
         out.println();
-        new Table<Summary>()
-                .column("variant", -width, "%s", Summary::name)
-                .column("ops/s", 10, "%,.0f", Summary::perSecond)
+        new ResultTable<VariantSummary>()
+                .column("variant", -width, "%s", VariantSummary::name)
+                .column("ops/s", 10, "%,.0f", VariantSummary::perSecond)
                 .column("spread", 8, "%.1f%%", row -> 100 * row.spread())
                 .column("ratio", 8, "%.3f", this::ratio)
                 .column("server µs", 12, "%s", row -> micros(row.serverMicros()))
                 .column("client µs", 12, "%s", row -> micros(row.generatorMicros()))
                 .column("siblings", 10, "%.2f%%", row -> 100 * row.siblingShare())
-                .column("failures", 10, "%,d", Summary::failed)
+                .column("failures", 10, "%,d", VariantSummary::failed)
                 .text(summaries, out);
-        Table<OfKind<Summary>> latencies =
-                new Table<OfKind<Summary>>()
+        ResultTable<OfKind<VariantSummary>> latencies =
+                new ResultTable<OfKind<VariantSummary>>()
                         .column(LATENCY, -width, "%s", row -> row.source().name())
                         .column("", -6, "%s", row -> label(row.kind()));
         for (Percentile at : Percentile.REPORTED) {
@@ -89,15 +89,15 @@ public final class LoadReport {
 
     public void markdown(PrintWriter out) {
         out.println();
-        new Table<Summary>()
-                .column("variant", Summary::name)
-                .column("operations/s", "%,.0f", Summary::perSecond)
+        new ResultTable<VariantSummary>()
+                .column("variant", VariantSummary::name)
+                .column("operations/s", "%,.0f", VariantSummary::perSecond)
                 .column("spread", "%.0f %%", row -> 100 * row.spread())
                 .column("ratio", "%.2f", this::ratio)
                 .column("server µs", row -> micros(row.serverMicros()))
                 .column("client µs", row -> micros(row.generatorMicros()))
                 .column("siblings", "%.1f %%", row -> 100 * row.siblingShare())
-                .column("failures", "%,d", Summary::failed)
+                .column("failures", "%,d", VariantSummary::failed)
                 .column("read p50, p99, p99.9 ms", row -> latencies(row, Kind.READ))
                 .column("write p50, p99, p99.9 ms", row -> latencies(row, Kind.WRITE))
                 .markdown(summaries, out);
@@ -105,7 +105,7 @@ public final class LoadReport {
     }
 
     private void failures(String prefix, PrintWriter out) {
-        for (Summary row : summaries) {
+        for (VariantSummary row : summaries) {
             row.failures()
                     .forEach((kind, times) ->
                             out.print(
@@ -117,9 +117,9 @@ public final class LoadReport {
 
     /** Prints a line for each run and kind of operation. */
     public void csv(PrintWriter out) {
-        Table<OfKind<RunResult>> table =
-                new Table<OfKind<RunResult>>()
-                        .column("variant", row -> Table.quoted(row.source().variant()))
+        ResultTable<OfKind<RunResult>> table =
+                new ResultTable<OfKind<RunResult>>()
+                        .column("variant", row -> ResultTable.quoted(row.source().variant()))
                         .column("run", row -> row.source().run())
                         .column("operation", row -> label(row.kind()))
                         .column("seconds", "%.3f", row -> row.source().seconds())
@@ -166,7 +166,7 @@ public final class LoadReport {
                 .put("sharedContexts", plan.sharedContexts())
                 .put("seed", plan.seed());
         results.forEach(result -> json(result, document.withArray("runs").addObject()));
-        for (Summary summary : summaries) {
+        for (VariantSummary summary : summaries) {
             document.withArray("variants")
                     .addObject()
                     .put("variant", summary.name())
@@ -180,7 +180,7 @@ public final class LoadReport {
     }
 
     private static void json(RunResult result, ObjectNode run) {
-        Tally tally = result.tally();
+        OperationStats tally = result.tally();
         run.put("variant", result.variant())
                 .put("run", result.run())
                 .put("perSecond", result.throughput())
@@ -200,8 +200,8 @@ public final class LoadReport {
 
     /** The charts, by the suffixes of their file names. */
     public Map<String, Chart> charts() {
-        Bars throughput = bars("all nodes together", RunResult::throughput);
-        Bars cost = bars("server µs", RunResult::serverMicros);
+        BarSeries throughput = bars("all nodes together", RunResult::throughput);
+        BarSeries cost = bars("server µs", RunResult::serverMicros);
         Map<String, Chart> charts = new LinkedHashMap<>();
         charts.put(
                 "throughput",
@@ -210,16 +210,16 @@ public final class LoadReport {
         return charts;
     }
 
-    private Chart chart(String title, String unit, Bars bars) {
-        List<String> variants = summaries.stream().map(Summary::name).toList();
+    private Chart chart(String title, String unit, BarSeries bars) {
+        List<String> variants = summaries.stream().map(VariantSummary::name).toList();
         return new BarChart(title, unit, "", variants, List.of(bars));
     }
 
-    private Bars bars(String label, ToDoubleFunction<RunResult> figure) {
-        return new Bars(label, summaries.stream().map(row -> row.reading(figure)).toList());
+    private BarSeries bars(String label, ToDoubleFunction<RunResult> figure) {
+        return new BarSeries(label, summaries.stream().map(row -> row.reading(figure)).toList());
     }
 
-    private double ratio(Summary summary) {
+    private double ratio(VariantSummary summary) {
         return summary.ratioTo(summaries.getFirst());
     }
 
@@ -229,15 +229,15 @@ public final class LoadReport {
                         source -> Stream.of(Kind.values()).map(kind -> new OfKind<>(source, kind)));
     }
 
-    private static boolean has(Summary summary, Kind kind) {
+    private static boolean has(VariantSummary summary, Kind kind) {
         return summary.median(run -> run.operations(kind)) > 0;
     }
 
-    private static double millis(Summary summary, Kind kind, double percent) {
+    private static double millis(VariantSummary summary, Kind kind, double percent) {
         return summary.median(run -> run.millis(kind, percent));
     }
 
-    private static String latencies(Summary summary, Kind kind) {
+    private static String latencies(VariantSummary summary, Kind kind) {
         return DoubleStream.of(50, 99, 99.9)
                 .filter(_ -> has(summary, kind))
                 .mapToObj(percent -> format("%.2f", millis(summary, kind, percent)))

@@ -1,6 +1,6 @@
 package coterie.benchmarks.load;
 
-import coterie.benchmarks.harness.Progress;
+import coterie.benchmarks.harness.ProgressPrinter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,8 +14,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 
 /**
- * One run of a {@link Variant} against a {@link Subject}, on the number of threads that the {@link
- * Plan} gives.
+ * One run of a {@link Variant} against a {@link SystemUnderTest}, on the number of threads that the
+ * {@link LoadPlan} gives.
  */
 final class LoadRun {
     private static final double NANOS_PER_MICRO = 1e3;
@@ -28,8 +28,8 @@ final class LoadRun {
     /** The CPU time that the servers and the generator used in the measurement window. */
     private record Measured(Optional<Duration> servers, Optional<Duration> generator) {}
 
-    private final Plan plan;
-    private final Subject subject;
+    private final LoadPlan plan;
+    private final SystemUnderTest subject;
     private final Variant variant;
     private final Contexts contexts;
     private final SplittableRandom random;
@@ -38,8 +38,8 @@ final class LoadRun {
      * @param random draws keys, operations and values
      */
     LoadRun(
-            Plan plan,
-            Subject subject,
+            LoadPlan plan,
+            SystemUnderTest subject,
             Variant variant,
             Contexts contexts,
             SplittableRandom random) {
@@ -67,15 +67,16 @@ final class LoadRun {
     RunResult measure(int run, IntFunction<Workload> workloads) throws InterruptedException {
         long start = System.nanoTime();
         long measuredFrom = start + plan.warmup().toNanos();
-        Window window = new Window(measuredFrom, measuredFrom + plan.measured().toNanos());
-        Tallies tallies = Tallies.whole(window, contexts.loaded());
+        MeasurementWindow window =
+                new MeasurementWindow(measuredFrom, measuredFrom + plan.measured().toNanos());
+        IntervalStats tallies = IntervalStats.whole(window, contexts.loaded());
         List<ClientLoop> loops = new ArrayList<>();
         for (int thread = 0; thread < plan.threads(); thread++) {
-            Tallies own = Tallies.whole(window, contexts.loaded());
+            IntervalStats own = IntervalStats.whole(window, contexts.loaded());
             loops.add(loop(workloads, thread, arrivals(start, thread), window, own));
         }
         Measured measured = run(loops, window, tallies);
-        Tally tally = tallies.inOrder().getFirst();
+        OperationStats tally = tallies.inOrder().getFirst();
         return new RunResult(
                 variant.name(),
                 run,
@@ -91,15 +92,17 @@ final class LoadRun {
      *
      * @return what was counted in each interval
      */
-    List<Tally> follow(RateProfile profile, Duration interval) throws InterruptedException {
+    List<OperationStats> follow(RateProfile profile, Duration interval)
+            throws InterruptedException {
         IntFunction<Workload> workloads = mixed();
         long start = System.nanoTime() + LEAD_NANOS;
-        Window window = new Window(start, start + profile.lasts().toNanos());
-        Tallies tallies = new Tallies(window, interval.toNanos(), contexts.loaded());
+        MeasurementWindow window = new MeasurementWindow(start, start + profile.lasts().toNanos());
+        IntervalStats tallies = new IntervalStats(window, interval.toNanos(), contexts.loaded());
         List<ClientLoop> loops = new ArrayList<>();
         for (int thread = 0; thread < plan.threads(); thread++) {
-            Arrivals arrivals = new Arrivals.FixedRate(start, profile.sharedBy(plan.threads()));
-            Tallies own = new Tallies(window, interval.toNanos(), contexts.loaded());
+            ArrivalSchedule arrivals =
+                    new ArrivalSchedule.FixedRate(start, profile.sharedBy(plan.threads()));
+            IntervalStats own = new IntervalStats(window, interval.toNanos(), contexts.loaded());
             loops.add(loop(workloads, thread, arrivals, window, own));
         }
         Measured _ = run(loops, window, tallies);
@@ -118,7 +121,7 @@ final class LoadRun {
     }
 
     /** Loads the keys; returns when all of them are loaded or given up. */
-    void load(Loading loading, Progress progress) throws InterruptedException {
+    void load(PreloadWorkload loading, ProgressPrinter progress) throws InterruptedException {
         exhaust(_ -> loading.share(), progress.every(POLLS_PER_SECOND, loading::status));
         progress.line(loading.status());
     }
@@ -130,14 +133,14 @@ final class LoadRun {
      */
     void exhaust(IntFunction<Workload> workloads, Runnable look) throws InterruptedException {
         long start = System.nanoTime();
-        Window endless = new Window(start, start + Long.MAX_VALUE / 2);
+        MeasurementWindow endless = new MeasurementWindow(start, start + Long.MAX_VALUE / 2);
         List<ClientLoop> loops = new ArrayList<>();
         for (int thread = 0; thread < plan.threads(); thread++) {
-            Tallies none = Tallies.whole(endless, true);
-            loops.add(loop(workloads, thread, new Arrivals.ClosedLoop(), endless, none));
+            IntervalStats none = IntervalStats.whole(endless, true);
+            loops.add(loop(workloads, thread, new ArrivalSchedule.ClosedLoop(), endless, none));
         }
         try (ExecutorService threads = Executors.newFixedThreadPool(loops.size() + 1)) {
-            List<Future<Tallies>> running = loops.stream().map(threads::submit).toList();
+            List<Future<IntervalStats>> running = loops.stream().map(threads::submit).toList();
             while (!running.stream().allMatch(Future::isDone)) {
                 look.run();
                 TimeUnit.MILLISECONDS.sleep(1_000 / POLLS_PER_SECOND);
@@ -146,41 +149,42 @@ final class LoadRun {
         }
     }
 
-    private Arrivals arrivals(long start, int thread) {
+    private ArrivalSchedule arrivals(long start, int thread) {
         if (variant.rate() == 0) {
-            return new Arrivals.ClosedLoop();
+            return new ArrivalSchedule.ClosedLoop();
         }
         long offset = (long) (thread * NANOS_PER_SECOND / variant.rate());
         RateProfile rate = RateProfile.constant(variant.rate() / plan.threads());
-        return new Arrivals.FixedRate(start + offset, rate);
+        return new ArrivalSchedule.FixedRate(start + offset, rate);
     }
 
     private ClientLoop loop(
             IntFunction<Workload> workloads,
             int thread,
-            Arrivals arrivals,
-            Window window,
-            Tallies tallies) {
-        Values values = new Values(plan.valueBytes(), random.split());
-        Client.Targets targets =
-                new Client.Targets(
+            ArrivalSchedule arrivals,
+            MeasurementWindow window,
+            IntervalStats tallies) {
+        PayloadGenerator values = new PayloadGenerator(plan.valueBytes(), random.split());
+        LoadClient.Targets targets =
+                new LoadClient.Targets(
                         subject.endpoints(),
                         endpoint ->
                                 subject.protocol()
                                         .begin(endpoint, plan.bucket(), variant.quorums(), values),
                         subject.routing());
-        List<Client> clients = new ArrayList<>();
+        List<LoadClient> clients = new ArrayList<>();
         for (int client = thread; client < variant.clients(); client += plan.threads()) {
             Workload workload = workloads.apply(client);
-            clients.add(new Client(workload, targets, client, plan.valueBytes(), random.split()));
+            clients.add(
+                    new LoadClient(workload, targets, client, plan.valueBytes(), random.split()));
         }
         return new ClientLoop(clients, arrivals, window, plan.timeout().toNanos(), tallies);
     }
 
-    private Measured run(List<ClientLoop> loops, Window window, Tallies tallies)
+    private Measured run(List<ClientLoop> loops, MeasurementWindow window, IntervalStats tallies)
             throws InterruptedException {
         try (ExecutorService threads = Executors.newFixedThreadPool(loops.size())) {
-            List<Future<Tallies>> running = loops.stream().map(threads::submit).toList();
+            List<Future<IntervalStats>> running = loops.stream().map(threads::submit).toList();
             CpuTime generator = CpuTime.ofThisProcess();
             sleepUntil(window.startNanos());
             Optional<Duration> serversBefore = subject.processes().used();
@@ -193,7 +197,7 @@ final class LoadRun {
         }
     }
 
-    private static Tallies joined(Future<Tallies> loop) {
+    private static IntervalStats joined(Future<IntervalStats> loop) {
         try {
             return loop.get();
         } catch (ExecutionException e) {
@@ -212,7 +216,7 @@ final class LoadRun {
         return before.flatMap(first -> after.map(last -> last.minus(first)));
     }
 
-    private static double perOperation(Optional<Duration> used, Tally tally) {
+    private static double perOperation(Optional<Duration> used, OperationStats tally) {
         return used.isEmpty() || tally.succeeded() == 0
                 ? Double.NaN
                 : used.get().toNanos() / NANOS_PER_MICRO / tally.succeeded();

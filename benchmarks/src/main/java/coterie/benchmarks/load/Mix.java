@@ -24,7 +24,9 @@ public enum Mix {
         this.readShare = readShare;
     }
 
-    Operation.Kind draw(RandomGenerator random) {
-        return random.nextDouble() < readShare ? Operation.Kind.READ : Operation.Kind.WRITE;
+    ClientOperation.Kind draw(RandomGenerator random) {
+        return random.nextDouble() < readShare
+                ? ClientOperation.Kind.READ
+                : ClientOperation.Kind.WRITE;
     }
 }

@@ -10,11 +10,11 @@ import org.jspecify.annotations.Nullable;
 final class MixedWorkload implements Workload {
     private final Mix mix;
     private final KeyDistribution keys;
-    private final HeldContexts contexts;
+    private final ContextCache contexts;
     private final RandomGenerator random;
-    private @Nullable Operation merge;
+    private @Nullable ClientOperation merge;
 
-    MixedWorkload(Mix mix, KeyDistribution keys, HeldContexts contexts, RandomGenerator random) {
+    MixedWorkload(Mix mix, KeyDistribution keys, ContextCache contexts, RandomGenerator random) {
         this.mix = mix;
         this.keys = keys;
         this.contexts = contexts;
@@ -22,25 +22,25 @@ final class MixedWorkload implements Workload {
     }
 
     @Override
-    public Operation next() {
-        Operation due = merge;
+    public ClientOperation next() {
+        ClientOperation due = merge;
         if (due != null) {
             merge = null;
             return due;
         }
         int key = keys.next(random);
         return switch (mix.draw(random)) {
-            case READ -> Operation.read(key);
-            case WRITE -> Operation.write(key, contexts.of(key));
+            case READ -> ClientOperation.read(key);
+            case WRITE -> ClientOperation.write(key, contexts.of(key));
         };
     }
 
     @Override
-    public void answered(Operation operation, Answer answer) {
+    public void answered(ClientOperation operation, ServerResponse answer) {
         if (mix == Mix.M
-                && operation.kind() == Operation.Kind.READ
+                && operation.kind() == ClientOperation.Kind.READ
                 && (answer.ok() || answer.absent())) {
-            merge = Operation.write(operation.key(), answer.context());
+            merge = ClientOperation.write(operation.key(), answer.context());
         }
         if (answer.context() != null) {
             contexts.remember(operation.key(), answer.context());
@@ -48,5 +48,5 @@ final class MixedWorkload implements Workload {
     }
 
     @Override
-    public void failed(Operation operation) {}
+    public void failed(ClientOperation operation) {}
 }

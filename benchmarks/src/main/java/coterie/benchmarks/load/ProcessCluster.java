@@ -230,26 +230,28 @@ public final class ProcessCluster implements AutoCloseable {
     }
 
     /** Spreads clients evenly over all nodes. */
-    public Subject subject() {
+    public SystemUnderTest subject() {
         return firstOf(endpoints.size());
     }
 
     /** Spreads clients over the first nodes only. CPU time is still that of all processes. */
-    public Subject firstOf(int nodes) {
-        return new Subject(endpoints.subList(0, nodes), new Routing.Spread(nodes), cpuTime());
+    public SystemUnderTest firstOf(int nodes) {
+        return new SystemUnderTest(
+                endpoints.subList(0, nodes), new Routing.Spread(nodes), cpuTime());
     }
 
     /** Sends each request to a replica of its key. */
-    public Subject holders(String bucket, int keys) throws IOException, InterruptedException {
-        try (ClusterView view = new ClusterView(endpoints)) {
-            return new Subject(endpoints, view.holders(bucket, keys), cpuTime());
+    public SystemUnderTest holders(String bucket, int keys)
+            throws IOException, InterruptedException {
+        try (AdminProbe view = new AdminProbe(endpoints)) {
+            return new SystemUnderTest(endpoints, view.holders(bucket, keys), cpuTime());
         }
     }
 
     /** Sets a bucket's properties, given as JSON. */
     public void setBucket(String bucket, String properties)
             throws IOException, InterruptedException {
-        try (ClusterView view = new ClusterView(endpoints)) {
+        try (AdminProbe view = new AdminProbe(endpoints)) {
             view.put(endpoints.getFirst(), "/v1/buckets/" + bucket, properties);
         }
     }

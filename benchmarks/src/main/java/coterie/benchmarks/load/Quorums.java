@@ -35,8 +35,8 @@ public record Quorums(Map<Setting, String> values, boolean isStrong) {
             this.onWrites = onWrites;
         }
 
-        private boolean on(Operation.Kind kind) {
-            return kind == Operation.Kind.READ ? onReads : onWrites;
+        private boolean on(ClientOperation.Kind kind) {
+            return kind == ClientOperation.Kind.READ ? onReads : onWrites;
         }
     }
 
@@ -59,7 +59,7 @@ public record Quorums(Map<Setting, String> values, boolean isStrong) {
     }
 
     /** The header lines for a request of the given kind. */
-    String headers(Operation.Kind kind) {
+    String headers(ClientOperation.Kind kind) {
         StringBuilder lines = new StringBuilder();
         for (Setting setting : Setting.values()) {
             String value = values.get(setting);

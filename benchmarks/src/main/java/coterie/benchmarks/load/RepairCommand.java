@@ -2,7 +2,7 @@ package coterie.benchmarks.load;
 
 import coterie.benchmarks.harness.BenchmarkCommand;
 import coterie.benchmarks.harness.LauncherOption;
-import coterie.benchmarks.harness.Progress;
+import coterie.benchmarks.harness.ProgressPrinter;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,7 +34,7 @@ import picocli.CommandLine.Option;
 public final class RepairCommand extends BenchmarkCommand {
     @Mixin private final VariantOptions variantOptions = new VariantOptions();
 
-    @Mixin private final PlanOptions planOptions = new PlanOptions();
+    @Mixin private final LoadPlanOptions planOptions = new LoadPlanOptions();
 
     @Option(
             names = "--work",
@@ -78,19 +78,20 @@ public final class RepairCommand extends BenchmarkCommand {
                     "the quiet run is what all are compared with, and there is nothing else to"
                             + " compare");
         }
-        Plan plan = planOptions.plan();
-        Progress progress = new Progress(err());
+        LoadPlan plan = planOptions.plan();
+        ProgressPrinter progress = new ProgressPrinter(err());
         try (ProcessCluster cluster =
                         new ProcessCluster(launcher.words())
                                 .startDev(3, httpPort, List.of(), List.of());
-                ClusterView view = new ClusterView(cluster.endpoints())) {
-            Conductor conductor = new Conductor(cluster, view);
-            Subject staying = countsStaying ? conductor.stayingAlone() : conductor.staying();
+                AdminProbe view = new AdminProbe(cluster.endpoints())) {
+            RepairDriver conductor = new RepairDriver(cluster, view);
+            SystemUnderTest staying =
+                    countsStaying ? conductor.stayingAlone() : conductor.staying();
             Session session = new Session(plan, variants.getFirst(), staying, conductor);
             if (!session.load(progress)) {
                 return fail("some keys could not be loaded");
             }
-            new Disturbed(session.measure(progress)).print(out());
+            new RepairImpact(session.measure(progress)).print(out());
             return 0;
         } catch (IOException e) {
             return fail("the cluster failed: " + e.getMessage());
@@ -99,14 +100,14 @@ public final class RepairCommand extends BenchmarkCommand {
 
     /** All runs against one cluster. */
     private final class Session {
-        private final Plan plan;
+        private final LoadPlan plan;
         private final Variant variant;
-        private final Subject staying;
-        private final Conductor conductor;
+        private final SystemUnderTest staying;
+        private final RepairDriver conductor;
         private final Contexts contexts;
         private final SplittableRandom random;
 
-        Session(Plan plan, Variant variant, Subject staying, Conductor conductor) {
+        Session(LoadPlan plan, Variant variant, SystemUnderTest staying, RepairDriver conductor) {
             this.plan = plan;
             this.variant = variant;
             this.staying = staying;
@@ -115,13 +116,14 @@ public final class RepairCommand extends BenchmarkCommand {
             this.random = new SplittableRandom(plan.seed());
         }
 
-        boolean load(Progress progress) throws InterruptedException {
-            Bench.Trial trial = new Bench.Trial(variant, staying, contexts);
-            return new Bench(plan, progress).load(trial);
+        boolean load(ProgressPrinter progress) throws InterruptedException {
+            LoadBenchmark.Trial trial = new LoadBenchmark.Trial(variant, staying, contexts);
+            return new LoadBenchmark(plan, progress).load(trial);
         }
 
-        List<Disturbed.Run> measure(Progress progress) throws IOException, InterruptedException {
-            List<Disturbed.Run> runs = new ArrayList<>();
+        List<RepairImpact.Run> measure(ProgressPrinter progress)
+                throws IOException, InterruptedException {
+            List<RepairImpact.Run> runs = new ArrayList<>();
             for (int run = 1; run <= plan.runs(); run++) {
                 for (RepairWork work : works) {
                     runs.add(measure(RepairWork.QUIET, run, progress));
@@ -132,7 +134,7 @@ public final class RepairCommand extends BenchmarkCommand {
             return runs;
         }
 
-        private Disturbed.Run measure(RepairWork work, int run, Progress progress)
+        private RepairImpact.Run measure(RepairWork work, int run, ProgressPrinter progress)
                 throws IOException, InterruptedException {
             progress.begins(work.toString(), run, plan.runs());
             conductor.settle();
@@ -142,13 +144,14 @@ public final class RepairCommand extends BenchmarkCommand {
             }
             long start = System.nanoTime();
             long from = start + plan.warmup().toNanos();
-            Window window = new Window(from, from + plan.measured().toNanos());
+            MeasurementWindow window =
+                    new MeasurementWindow(from, from + plan.measured().toNanos());
             try (ExecutorService thread = Executors.newSingleThreadExecutor()) {
-                Future<Conductor.Seen> seen =
+                Future<RepairDriver.Seen> seen =
                         thread.submit(
                                 () -> conductor.conduct(work, start + (from - start) / 2, window));
                 RunResult result = loadRun(plan, variant).measure(run);
-                return new Disturbed.Run(work, result, seen.get());
+                return new RepairImpact.Run(work, result, seen.get());
             } catch (ExecutionException e) {
                 throw new IOException(e.getCause());
             }
@@ -167,7 +170,7 @@ public final class RepairCommand extends BenchmarkCommand {
             RunResult _ = loadRun(plan.lasting(Duration.ZERO, away), writes).measure(0);
         }
 
-        private LoadRun loadRun(Plan lasting, Variant load) {
+        private LoadRun loadRun(LoadPlan lasting, Variant load) {
             return new LoadRun(lasting, staying, load, contexts, random.split());
         }
     }

@@ -24,19 +24,19 @@ final class RequestEncoder {
     private final byte[] readEnd;
     private final byte[] writeStart;
     private final byte[] writeEnd;
-    private final Values values;
+    private final PayloadGenerator values;
 
-    RequestEncoder(Endpoint endpoint, String bucket, Quorums quorums, Values values) {
+    RequestEncoder(Endpoint endpoint, String bucket, Quorums quorums, PayloadGenerator values) {
         String space = quorums.isStrong() ? " /v1/strong/" : " /v1/kv/";
         String path = space + bucket + "/";
         String head = " HTTP/1.1\r\nHost: " + endpoint + "\r\n";
         readStart = ascii("GET" + path);
-        readEnd = ascii(head + quorums.headers(Operation.Kind.READ) + "\r\n");
+        readEnd = ascii(head + quorums.headers(ClientOperation.Kind.READ) + "\r\n");
         writeStart = ascii("PUT" + path);
         writeEnd =
                 ascii(
                         head
-                                + quorums.headers(Operation.Kind.WRITE)
+                                + quorums.headers(ClientOperation.Kind.WRITE)
                                 + "Content-Type: application/octet-stream\r\nContent-Length: "
                                 + values.length()
                                 + "\r\n");
@@ -44,17 +44,17 @@ final class RequestEncoder {
     }
 
     /** Fills the buffer, of {@link #MAX_HEAD_BYTES} and the value's length. */
-    void encode(Operation operation, ByteBuffer request) {
+    void encode(ClientOperation operation, ByteBuffer request) {
 
         switch (operation.kind()) {
             case READ -> {
                 request.put(readStart);
-                Values.putKey(operation.key(), request);
+                PayloadGenerator.putKey(operation.key(), request);
                 request.put(readEnd);
             }
             case WRITE -> {
                 request.put(writeStart);
-                Values.putKey(operation.key(), request);
+                PayloadGenerator.putKey(operation.key(), request);
                 request.put(writeEnd);
                 if (operation.context() != null) {
                     request.put(CONTEXT).put(ascii(operation.context())).put(LINE_END);
@@ -67,8 +67,8 @@ final class RequestEncoder {
 
     /** The key of the given index. */
     static Key key(String bucket, int index) {
-        ByteBuffer bytes = ByteBuffer.allocate(Values.KEY_BYTES);
-        Values.putKey(index, bytes);
+        ByteBuffer bytes = ByteBuffer.allocate(PayloadGenerator.KEY_BYTES);
+        PayloadGenerator.putKey(index, bytes);
         return Key.of(bucket, bytes.array());
     }
 

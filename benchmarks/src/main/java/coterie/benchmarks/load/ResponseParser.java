@@ -83,8 +83,9 @@ final class ResponseParser {
     }
 
     /** What the complete response said. */
-    Answer answer() {
-        return new Answer(status, bodyBytes, context, status < FIRST_ERROR ? null : problemCode());
+    ServerResponse answer() {
+        return new ServerResponse(
+                status, bodyBytes, context, status < FIRST_ERROR ? null : problemCode());
     }
 
     /** Whether the server closes the connection after this response. */

@@ -15,7 +15,7 @@ public record RunResult(
         String variant,
         int run,
         double seconds,
-        Tally tally,
+        OperationStats tally,
         double serverMicros,
         double generatorMicros) {
 
@@ -25,12 +25,12 @@ public record RunResult(
     }
 
     /** A percentile of the latencies of one kind of operation, in milliseconds. */
-    public double millis(Operation.Kind kind, double percent) {
+    public double millis(ClientOperation.Kind kind, double percent) {
         return tally.latencies(kind).getValueAtPercentile(percent) / 1e6;
     }
 
     /** The number of successful operations of one kind. */
-    public long operations(Operation.Kind kind) {
+    public long operations(ClientOperation.Kind kind) {
         return tally.latencies(kind).getTotalCount();
     }
 }

@@ -6,11 +6,11 @@ import org.jspecify.annotations.Nullable;
 public interface Workload {
 
     /** The next operation; null once there is nothing left to do. */
-    @Nullable Operation next();
+    @Nullable ClientOperation next();
 
     /** The answer came, whatever it says. */
-    void answered(Operation operation, Answer answer);
+    void answered(ClientOperation operation, ServerResponse answer);
 
     /** The connection failed, or no answer came. */
-    void failed(Operation operation);
+    void failed(ClientOperation operation);
 }

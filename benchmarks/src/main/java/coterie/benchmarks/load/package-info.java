@@ -3,12 +3,12 @@
  * latency and CPU time per operation.
  *
  * <p>In reading order: {@link coterie.benchmarks.BenchCommand} parses the options. {@link
- * coterie.benchmarks.load.Bench} loads the keys and repeats a {@link
+ * coterie.benchmarks.load.LoadBenchmark} loads the keys and repeats a {@link
  * coterie.benchmarks.load.LoadRun} for each {@link coterie.benchmarks.load.Variant}. A {@link
- * coterie.benchmarks.load.ClientLoop} drives a run's {@link coterie.benchmarks.load.Client}s from
- * one thread, {@link coterie.benchmarks.load.Arrivals} schedules their requests, and {@link
- * coterie.benchmarks.load.Tally} counts the results. {@link coterie.benchmarks.load.LoadReport}
- * prints them.
+ * coterie.benchmarks.load.ClientLoop} drives a run's {@link coterie.benchmarks.load.LoadClient}s
+ * from one thread, {@link coterie.benchmarks.load.ArrivalSchedule} schedules their requests, and
+ * {@link coterie.benchmarks.load.OperationStats} counts the results. {@link
+ * coterie.benchmarks.load.LoadReport} prints them.
  *
  * <p>This package must not depend on a node's internals: it sees only what a client sees.
  */

@@ -3,9 +3,9 @@ package coterie.benchmarks.micro;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
-import coterie.storage.merkle.Counted;
 import coterie.storage.merkle.Forest;
 import coterie.storage.merkle.RecordChange;
+import coterie.storage.merkle.TreeContribution;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeShape;
 import coterie.storage.merkle.TreeView;
@@ -62,21 +62,21 @@ public class MerkleBenchmark {
         forest = new Forest(new TreeShape(PARTITIONER), true);
         peer = new Forest(new TreeShape(PARTITIONER), true);
         comparand = new Forest(new TreeShape(PARTITIONER), true);
-        versions[0] = Written.siblings(siblings);
-        versions[1] = Written.siblings(siblings + 1);
+        versions[0] = SiblingFixtures.siblings(siblings);
+        versions[1] = SiblingFixtures.siblings(siblings + 1);
         for (int i = 0; i < KEYS; i++) {
             byte[] name =
                     String.format(Locale.ROOT, "user%012d", i).getBytes(StandardCharsets.US_ASCII);
             keys[i] = Key.of("benchmark", name);
-            Counted counted = Counted.of(keys[i], versions[0], COPIES);
+            TreeContribution counted = TreeContribution.of(keys[i], versions[0], COPIES);
             RecordChange change =
                     new RecordChange(PARTITIONER.of(keys[i]), keys[i], null, counted, false);
             forest.apply(change);
             peer.apply(change);
             comparand.apply(change);
         }
-        Counted behind = Counted.of(keys[0], versions[0], COPIES);
-        Counted ahead = Counted.of(keys[0], versions[1], COPIES);
+        TreeContribution behind = TreeContribution.of(keys[0], versions[0], COPIES);
+        TreeContribution ahead = TreeContribution.of(keys[0], versions[1], COPIES);
         peer.apply(new RecordChange(PARTITIONER.of(keys[0]), keys[0], behind, ahead, false));
     }
 
@@ -96,8 +96,8 @@ public class MerkleBenchmark {
                 new RecordChange(
                         PARTITIONER.of(key),
                         key,
-                        Counted.of(key, versions[before], COPIES),
-                        Counted.of(key, versions[1 - before], COPIES),
+                        TreeContribution.of(key, versions[before], COPIES),
+                        TreeContribution.of(key, versions[1 - before], COPIES),
                         false));
     }
 

@@ -4,9 +4,9 @@ import coterie.consensus.Bytes;
 import coterie.consensus.Effects;
 import coterie.consensus.Entry;
 import coterie.consensus.LogMessage;
+import coterie.consensus.LogNotification;
 import coterie.consensus.LogSlot;
 import coterie.consensus.LogState;
-import coterie.consensus.Notice;
 import coterie.consensus.ProposalOutcome;
 import coterie.consensus.ReplicatedLog;
 import coterie.consensus.Snapshot;
@@ -75,7 +75,10 @@ public class PaxosDecisionBenchmark {
         for (NodeId id : initialMembers) {
             RandomGenerator random = new SplittableRandom(id.hashCode());
             LogState state = PaxosLog.begin(initial, random);
-            nodes.put(id, PaxosLog.open(id, state, new Ignoring(initialMembers), random, nowNanos));
+            nodes.put(
+                    id,
+                    PaxosLog.open(
+                            id, state, new NoOpStateMachine(initialMembers), random, nowNanos));
         }
         NodeId elected = null;
         while (elected == null) {
@@ -114,7 +117,7 @@ public class PaxosDecisionBenchmark {
     }
 
     private void act(NodeId id, Effects effects) {
-        for (Notice notice : effects.then().notices()) {
+        for (LogNotification notice : effects.then().notices()) {
             if (notice instanceof ProposalOutcome) {
                 decisions++;
             }
@@ -125,7 +128,7 @@ public class PaxosDecisionBenchmark {
     }
 
     /** A state machine without state. */
-    private record Ignoring(List<NodeId> nodes) implements StateMachine {
+    private record NoOpStateMachine(List<NodeId> nodes) implements StateMachine {
         @Override
         public void apply(LogSlot slot, Bytes command) {}
 

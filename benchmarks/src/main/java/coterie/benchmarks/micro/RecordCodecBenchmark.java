@@ -33,13 +33,13 @@ public class RecordCodecBenchmark {
     public int siblings;
 
     private final Output out = new Output();
-    private StoredRecord stored = new StoredRecord(Written.siblings(1), COPIES, null, true);
+    private StoredRecord stored = new StoredRecord(SiblingFixtures.siblings(1), COPIES, null, true);
     private ByteBuffer bytes = ByteBuffer.allocateDirect(0);
 
     /** Makes the record and its bytes, which lie off the heap as they do in LMDB's map. */
     @Setup
     public void write() {
-        stored = new StoredRecord(Written.siblings(siblings), COPIES, null, true);
+        stored = new StoredRecord(SiblingFixtures.siblings(siblings), COPIES, null, true);
         out.clear();
         RecordCodec.encode(out, stored);
         bytes = ByteBuffer.allocateDirect(out.size()).put(out.array(), 0, out.size()).flip();

@@ -31,15 +31,15 @@ public class SiblingsBenchmark {
     private Siblings held = Siblings.NONE;
     private Siblings behind = Siblings.NONE;
     private CausalContext seen = CausalContext.EMPTY;
-    private Sibling next = Written.sibling(1, 1);
+    private Sibling next = SiblingFixtures.sibling(1, 1);
 
     /** Makes a replica with so many siblings, and one that lacks the last of them. */
     @Setup
     public void write() {
-        behind = Written.siblings(siblings - 1);
-        held = Written.siblings(siblings);
+        behind = SiblingFixtures.siblings(siblings - 1);
+        held = SiblingFixtures.siblings(siblings);
         seen = held.context();
-        next = Written.sibling(siblings + 1, siblings + 1);
+        next = SiblingFixtures.sibling(siblings + 1, siblings + 1);
     }
 
     /** A write that supersedes all siblings. */

@@ -1,7 +1,7 @@
 package coterie.benchmarks.outside;
 
 import coterie.benchmarks.harness.BenchmarkCommand;
-import coterie.benchmarks.harness.Progress;
+import coterie.benchmarks.harness.ProgressPrinter;
 import coterie.benchmarks.harness.TableOptions;
 import coterie.benchmarks.load.KeyDistribution;
 import coterie.benchmarks.load.ProcessCluster;
@@ -56,7 +56,7 @@ public final class OutsideCommand extends BenchmarkCommand {
                             + " --short.")
     private List<Integer> keys = List.of();
 
-    @Mixin private final GroundOptions options = new GroundOptions();
+    @Mixin private final TestbedOptions options = new TestbedOptions();
     @Mixin private final TableOptions tables = new TableOptions();
 
     /** Made by the command line. */
@@ -65,7 +65,7 @@ public final class OutsideCommand extends BenchmarkCommand {
     @Override
     protected int run() throws InterruptedException {
         try {
-            List<Section> sections = measure(new Progress(err()));
+            List<ExperimentResult> sections = measure(new ProgressPrinter(err()));
             OutsideTable table = new OutsideTable(sections);
             tables.write("outside", table::markdown, table::csv, table.charts());
             return 0;
@@ -74,14 +74,15 @@ public final class OutsideCommand extends BenchmarkCommand {
         }
     }
 
-    private List<Section> measure(Progress progress) throws IOException, InterruptedException {
-        Ground ground = options.ground(scale(), progress);
-        List<Section> sections = new ArrayList<>();
+    private List<ExperimentResult> measure(ProgressPrinter progress)
+            throws IOException, InterruptedException {
+        Testbed ground = options.ground(scale(), progress);
+        List<ExperimentResult> sections = new ArrayList<>();
         if (asks(Part.sizes)) {
-            sections.add(new Sizes(ground).measure());
+            sections.add(new ValueSizeExperiment(ground).measure());
         }
         if (asks(Part.keys)) {
-            sections.add(new KeyCounts(ground).measure());
+            sections.add(new KeyCountExperiment(ground).measure());
         }
         if (asks(Part.curve) || asks(Part.overload) || asks(Part.dead)) {
             sections.addAll(rates(ground));
@@ -90,22 +91,22 @@ public final class OutsideCommand extends BenchmarkCommand {
     }
 
     /** Those that are about shares of the peak rate. */
-    private List<Section> rates(Ground ground) throws IOException, InterruptedException {
-        List<Section> sections = new ArrayList<>();
+    private List<ExperimentResult> rates(Testbed ground) throws IOException, InterruptedException {
+        List<ExperimentResult> sections = new ArrayList<>();
         try (ProcessCluster cluster = ground.startNodes()) {
-            Peak.Loaded loaded = Peak.of(ground, cluster);
+            PeakThroughput.Loaded loaded = PeakThroughput.of(ground, cluster);
             ground.progress().line(loaded.peak().told());
             if (asks(Part.curve)) {
-                sections.add(new RateCurve(ground).measure(loaded));
+                sections.add(new RateCurveExperiment(ground).measure(loaded));
             }
             if (asks(Part.overload)) {
                 for (KeyDistribution.Name name :
                         List.of(KeyDistribution.Name.uniform, KeyDistribution.Name.zipfian)) {
-                    sections.add(new Overload(ground, name).measure(loaded.load()));
+                    sections.add(new OverloadExperiment(ground, name).measure(loaded.load()));
                 }
             }
             if (asks(Part.dead)) {
-                sections.add(new DeadNode(ground).measure(cluster, loaded));
+                sections.add(new DeadNodeExperiment(ground).measure(cluster, loaded));
             }
         }
         return sections;
@@ -115,8 +116,8 @@ public final class OutsideCommand extends BenchmarkCommand {
         return only.isEmpty() || only.contains(part);
     }
 
-    private Scale scale() {
-        Scale scale = options.scale();
+    private ExperimentSize scale() {
+        ExperimentSize scale = options.scale();
         if (!keys.isEmpty() && keys.size() != 2) {
             throw new IllegalArgumentException("--keys takes two numbers, not " + keys.size());
         }

@@ -3,14 +3,14 @@ package coterie.benchmarks.outside;
 import static coterie.benchmarks.harness.Formats.format;
 
 import coterie.benchmarks.harness.BenchmarkCommand;
-import coterie.benchmarks.harness.Progress;
+import coterie.benchmarks.harness.ProgressPrinter;
 import coterie.benchmarks.harness.TableOptions;
 import coterie.benchmarks.load.JvmFlags;
 import coterie.benchmarks.load.ProcessCluster;
-import coterie.benchmarks.load.Subject;
+import coterie.benchmarks.load.SystemUnderTest;
 import coterie.benchmarks.peers.Cassandra;
 import coterie.benchmarks.peers.Etcd;
-import coterie.benchmarks.peers.Peer;
+import coterie.benchmarks.peers.ExternalStore;
 import coterie.benchmarks.peers.Redis;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -56,7 +56,7 @@ public final class PeersCommand extends BenchmarkCommand {
                     "The java program of a JDK 11 or 17, for Cassandra. Default: ${DEFAULT-VALUE}.")
     private String java = "java";
 
-    @Mixin private final GroundOptions options = new GroundOptions();
+    @Mixin private final TestbedOptions options = new TestbedOptions();
     @Mixin private final TableOptions tables = new TableOptions();
 
     /** The stores that the command line accepts. */
@@ -74,18 +74,18 @@ public final class PeersCommand extends BenchmarkCommand {
     protected int run() throws InterruptedException {
         List<ProcessCluster> running = new ArrayList<>();
         try {
-            Ground ground = options.ground(options.scale(), new Progress(err()));
+            Testbed ground = options.ground(options.scale(), new ProgressPrinter(err()));
             List<String> terms =
                     new ArrayList<>(
                             List.of(
                                     format(
                                             "three nodes of each; 64 clients with a connection each; "
                                                     + "%,d %s keys of 1 KiB",
-                                            ground.scale().keys(Ground.VALUE_BYTES),
+                                            ground.scale().keys(Testbed.VALUE_BYTES),
                                             ground.distribution()),
                                     "Coterie: defaults, R = W = 2, `strict`, last-write-wins, at any node"));
-            Map<String, Subject> peers = new LinkedHashMap<>();
-            for (Peer peer : peers()) {
+            Map<String, SystemUnderTest> peers = new LinkedHashMap<>();
+            for (ExternalStore peer : peers()) {
                 String lack = peer.lack();
                 terms.add(
                         peer.name()
@@ -116,8 +116,8 @@ public final class PeersCommand extends BenchmarkCommand {
         }
     }
 
-    private List<Peer> peers() {
-        Map<Store, Peer> all =
+    private List<ExternalStore> peers() {
+        Map<Store, ExternalStore> all =
                 new EnumMap<>(
                         Map.of(
                                 Store.cassandra,
@@ -130,19 +130,19 @@ public final class PeersCommand extends BenchmarkCommand {
         return List.copyOf(all.values());
     }
 
-    private static List<Section> measure(
-            Ground ground, Map<String, Subject> peers, List<ProcessCluster> ofPeers)
+    private static List<ExperimentResult> measure(
+            Testbed ground, Map<String, SystemUnderTest> peers, List<ProcessCluster> ofPeers)
             throws IOException, InterruptedException {
         try (ProcessCluster cluster = ground.startNodes();
                 ProcessCluster bare =
                         new ProcessCluster()
                                 .startBare(
-                                        Ground.VALUE_BYTES,
+                                        Testbed.VALUE_BYTES,
                                         Runtime.getRuntime().availableProcessors(),
                                         JvmFlags.ofFirst(cluster.subject().processes().pids()))) {
-            cluster.setBucket(Comparison.BUCKET, "{\"conflict\":\"last-write-wins\"}");
-            Comparison comparison = new Comparison(ground, cluster.subject(), peers);
-            List<Section> sections = new ArrayList<>(comparison.beside());
+            cluster.setBucket(StoreComparison.BUCKET, "{\"conflict\":\"last-write-wins\"}");
+            StoreComparison comparison = new StoreComparison(ground, cluster.subject(), peers);
+            List<ExperimentResult> sections = new ArrayList<>(comparison.beside());
             ofPeers.forEach(ProcessCluster::close);
             ofPeers.clear();
             sections.addAll(comparison.alone(bare.subject()));

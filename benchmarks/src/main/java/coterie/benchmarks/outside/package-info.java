@@ -4,12 +4,14 @@
  * and with a dead node.
  *
  * <p>In reading order: {@link coterie.benchmarks.outside.OutsideCommand} parses the options. The
- * experiments are {@link coterie.benchmarks.outside.Sizes}, {@link
- * coterie.benchmarks.outside.KeyCounts}, {@link coterie.benchmarks.outside.RateCurve}, {@link
- * coterie.benchmarks.outside.Overload} and {@link coterie.benchmarks.outside.DeadNode}, and {@link
- * coterie.benchmarks.outside.Scale} sets their size. Their results are {@link
- * coterie.benchmarks.outside.Section}s, which {@link coterie.benchmarks.outside.OutsideTable}
- * prints.
+ * experiments are {@link coterie.benchmarks.outside.ValueSizeExperiment}, {@link
+ * coterie.benchmarks.outside.KeyCountExperiment}, {@link
+ * coterie.benchmarks.outside.RateCurveExperiment}, {@link
+ * coterie.benchmarks.outside.OverloadExperiment} and {@link
+ * coterie.benchmarks.outside.DeadNodeExperiment}, and {@link
+ * coterie.benchmarks.outside.ExperimentSize} sets their size. Their results are {@link
+ * coterie.benchmarks.outside.ExperimentResult}s, which {@link
+ * coterie.benchmarks.outside.OutsideTable} prints.
  *
  * <p>This package must not depend on the internals of the load generator or of a node.
  */

@@ -2,8 +2,8 @@ package coterie.benchmarks.parts;
 
 import coterie.replication.agreed.HostPort;
 import coterie.replication.message.Message;
-import coterie.replication.message.Reply;
-import coterie.replication.message.Request;
+import coterie.replication.message.PeerReply;
+import coterie.replication.message.PeerRequest;
 import coterie.replication.shard.PeerListener;
 import coterie.replication.vertx.PeerSettings;
 import coterie.replication.vertx.PeerTransport;
@@ -170,7 +170,7 @@ public class FrameRoundTripBenchmark {
                         loop.environment()
                                 .send(
                                         ANSWERS,
-                                        new Request.Read(
+                                        new PeerRequest.Read(
                                                 (long) i << 8, Epoch.FIRST, key, 3, 1, false));
                     }
                 });
@@ -204,8 +204,8 @@ public class FrameRoundTripBenchmark {
 
         @Override
         public void received(NodeId from, Message message) {
-            Reply reply =
-                    new Reply.HeldReply(
+            PeerReply reply =
+                    new PeerReply.ReadReply(
                             message.id(), Epoch.FIRST, new SharedRecord(value, 3), true);
             loop.mailbox().post(() -> loop.environment().send(from, reply));
         }

@@ -5,8 +5,8 @@ import coterie.benchmarks.harness.TempDirectory;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
+import coterie.server.HostContext;
 import coterie.server.LocalCluster;
-import coterie.server.ProcessShare;
 import coterie.server.StartException;
 import coterie.telemetry.Logging;
 import java.io.EOFException;
@@ -69,7 +69,7 @@ public class HttpRoundTripBenchmark {
     @Setup
     public void start() throws IOException, StartException, InterruptedException {
         int port = Ports.free(1).getFirst();
-        ProcessShare host = new ProcessShare(1, "benchmark", invariant -> broken = invariant);
+        HostContext host = new HostContext(1, "benchmark", invariant -> broken = invariant);
         SettingSources sources = new SettingSources().flag(Setting.STORAGE_DURABILITY, "async");
         directory = TempDirectory.create();
         cluster = new LocalCluster(1, port, directory.path(), Settings.from(sources), host);

@@ -1,7 +1,7 @@
 package coterie.benchmarks.parts;
 
 import coterie.benchmarks.harness.BenchmarkCommand;
-import coterie.benchmarks.harness.Progress;
+import coterie.benchmarks.harness.ProgressPrinter;
 import coterie.benchmarks.harness.Runs;
 import coterie.benchmarks.harness.TableOptions;
 import java.io.IOException;
@@ -71,12 +71,12 @@ public final class PartsCommand extends BenchmarkCommand {
         if (runs < 1) {
             throw new IllegalArgumentException("--runs must be at least 1");
         }
-        Map<Part, Runs<Part.Figure>> figures = new LinkedHashMap<>();
+        Map<ComponentCase, Runs<ComponentCase.Figure>> figures = new LinkedHashMap<>();
         for (int run = 1; run <= runs; run++) {
-            new Progress(err()).line("run " + run + " of " + runs);
+            new ProgressPrinter(err()).line("run " + run + " of " + runs);
             for (RunResult result : new Runner(options().build()).run()) {
-                figures.computeIfAbsent(Part.of(result), _ -> new Runs<>())
-                        .add(Part.figure(result));
+                figures.computeIfAbsent(ComponentCase.of(result), _ -> new Runs<>())
+                        .add(ComponentCase.figure(result));
             }
         }
         PartsTable table = new PartsTable(figures);

@@ -1,6 +1,6 @@
 package coterie.benchmarks.parts;
 
-import coterie.storage.Held;
+import coterie.storage.RecordLookup;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +24,7 @@ import org.openjdk.jmh.annotations.Warmup;
 @Measurement(iterations = 3, time = 1)
 @Fork(1)
 public class ShardReadBenchmark {
-    private @Nullable ShardInFolder shard;
+    private @Nullable TempShard shard;
 
     /** Made by JMH. */
     public ShardReadBenchmark() {}
@@ -32,7 +32,7 @@ public class ShardReadBenchmark {
     /** Makes the shard. */
     @Setup
     public void make() throws IOException, InterruptedException {
-        shard = ShardInFolder.make(false);
+        shard = TempShard.make(false);
     }
 
     /** Deletes it. */
@@ -43,12 +43,12 @@ public class ShardReadBenchmark {
 
     /** A read. */
     @Benchmark
-    public @Nullable Held read() throws InterruptedException {
+    public @Nullable RecordLookup read() throws InterruptedException {
         return present().read();
     }
 
-    private ShardInFolder present() {
-        ShardInFolder present = shard;
+    private TempShard present() {
+        TempShard present = shard;
         if (present == null) {
             throw new IllegalStateException("no shard was made");
         }

@@ -37,7 +37,7 @@ public class ShardWriteBenchmark {
     @Param({"true", "false"})
     public boolean synced;
 
-    private @Nullable ShardInFolder shard;
+    private @Nullable TempShard shard;
 
     /** Made by JMH. */
     public ShardWriteBenchmark() {}
@@ -45,7 +45,7 @@ public class ShardWriteBenchmark {
     /** Makes the shard. */
     @Setup
     public void make() throws IOException, InterruptedException {
-        shard = ShardInFolder.make(synced);
+        shard = TempShard.make(synced);
     }
 
     /** Deletes it. */
@@ -60,8 +60,8 @@ public class ShardWriteBenchmark {
         present().write(together);
     }
 
-    private ShardInFolder present() {
-        ShardInFolder present = shard;
+    private TempShard present() {
+        TempShard present = shard;
         if (present == null) {
             throw new IllegalStateException("no shard was made");
         }

@@ -4,7 +4,7 @@ import coterie.benchmarks.harness.Ports;
 import coterie.benchmarks.load.Endpoint;
 import coterie.benchmarks.load.ProcessCluster;
 import coterie.benchmarks.load.Routing;
-import coterie.benchmarks.load.Subject;
+import coterie.benchmarks.load.SystemUnderTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Runs a three-node Cassandra 5 cluster from its jars. */
-public final class Cassandra extends Peer {
+public final class Cassandra extends ExternalStore {
     private static final String LOGGING =
             """
             <configuration>
@@ -81,7 +81,7 @@ public final class Cassandra extends Peer {
     }
 
     @Override
-    public Subject start(ProcessCluster cluster) throws IOException, InterruptedException {
+    public SystemUnderTest start(ProcessCluster cluster) throws IOException, InterruptedException {
         List<Endpoint> ports = loopback(Ports.free(2 * NODES));
         for (int node = 0; node < NODES; node++) {
             Path directory = directory(cluster, node);
@@ -90,16 +90,16 @@ public final class Cassandra extends Peer {
             launch(cluster, command());
             await(cluster, node, "Startup complete");
         }
-        CqlConversation.define(ports.getFirst());
-        CqlConversation.Statements statements = prepare(ports.getFirst());
+        CqlClientCodec.define(ports.getFirst());
+        CqlClientCodec.Statements statements = prepare(ports.getFirst());
         for (Endpoint node : ports.subList(1, NODES)) {
             prepare(node);
         }
-        return new Subject(
+        return new SystemUnderTest(
                 ports.subList(0, NODES),
                 new Routing.Spread(NODES),
                 cluster.cpuTime(),
-                (_, _, _, values) -> new CqlConversation(values, statements));
+                (_, _, _, values) -> new CqlClientCodec(values, statements));
     }
 
     private static String settings(List<Endpoint> ports, int node) {
@@ -147,11 +147,11 @@ public final class Cassandra extends Peer {
     }
 
     /** A node rejects the statements until it has heard of the table. */
-    private static CqlConversation.Statements prepare(Endpoint node)
+    private static CqlClientCodec.Statements prepare(Endpoint node)
             throws IOException, InterruptedException {
         for (int tries = 1; ; tries++) {
             try {
-                return CqlConversation.prepare(node);
+                return CqlClientCodec.prepare(node);
             } catch (IOException e) {
                 if (tries == MAX_TRIES) {
                     throw e;

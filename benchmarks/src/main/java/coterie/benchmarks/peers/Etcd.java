@@ -4,7 +4,7 @@ import coterie.benchmarks.harness.Ports;
 import coterie.benchmarks.load.Endpoint;
 import coterie.benchmarks.load.ProcessCluster;
 import coterie.benchmarks.load.Routing;
-import coterie.benchmarks.load.Subject;
+import coterie.benchmarks.load.SystemUnderTest;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -12,7 +12,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Runs a three-member etcd cluster. */
-public final class Etcd extends Peer {
+public final class Etcd extends ExternalStore {
     public Etcd() {}
 
     @Override
@@ -32,7 +32,7 @@ public final class Etcd extends Peer {
     }
 
     @Override
-    public Subject start(ProcessCluster cluster) throws IOException, InterruptedException {
+    public SystemUnderTest start(ProcessCluster cluster) throws IOException, InterruptedException {
         List<Endpoint> ports = loopback(Ports.free(2 * NODES));
         String members =
                 IntStream.range(0, NODES)
@@ -58,10 +58,10 @@ public final class Etcd extends Peer {
         for (int node = 0; node < NODES; node++) {
             await(cluster, node, "ready to serve client requests");
         }
-        return new Subject(
+        return new SystemUnderTest(
                 ports.subList(0, NODES),
                 new Routing.Spread(NODES),
                 cluster.cpuTime(),
-                (_, _, _, values) -> new GrpcConversation(values));
+                (_, _, _, values) -> new GrpcClientCodec(values));
     }
 }

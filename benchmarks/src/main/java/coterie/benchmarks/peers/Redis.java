@@ -4,14 +4,14 @@ import coterie.benchmarks.harness.Ports;
 import coterie.benchmarks.load.Endpoint;
 import coterie.benchmarks.load.ProcessCluster;
 import coterie.benchmarks.load.Routing;
-import coterie.benchmarks.load.Subject;
+import coterie.benchmarks.load.SystemUnderTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Runs a Redis primary with two replicas. */
-public final class Redis extends Peer {
+public final class Redis extends ExternalStore {
     private static final String PROGRAM = "redis-server";
 
     public Redis() {}
@@ -34,7 +34,7 @@ public final class Redis extends Peer {
     }
 
     @Override
-    public Subject start(ProcessCluster cluster) throws IOException, InterruptedException {
+    public SystemUnderTest start(ProcessCluster cluster) throws IOException, InterruptedException {
         List<Endpoint> ports = loopback(Ports.free(NODES));
         for (int node = 0; node < NODES; node++) {
             Files.writeString(
@@ -60,10 +60,10 @@ public final class Redis extends Peer {
                     node,
                     node == 0 ? "Ready to accept connections" : "Finished with success");
         }
-        return new Subject(
+        return new SystemUnderTest(
                 ports.subList(0, 1),
                 new Routing.Spread(1),
                 cluster.cpuTime(),
-                (_, _, _, values) -> new RespConversation(values));
+                (_, _, _, values) -> new RespClientCodec(values));
     }
 }

@@ -1,12 +1,12 @@
 package coterie.benchmarks.prices;
 
 import coterie.replication.message.Message;
-import coterie.replication.message.Reply;
-import coterie.replication.message.Request;
+import coterie.replication.message.PeerReply;
+import coterie.replication.message.PeerRequest;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.PeerListener;
 import coterie.ring.NodeId;
-import coterie.server.Wires;
+import coterie.server.TransportInterceptor;
 import coterie.storage.Mailbox;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
@@ -19,21 +19,25 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Nothing is delayed before {@link #begin}.
  */
-final class DelayedWires implements Wires {
+final class DelayedWires implements TransportInterceptor {
 
-    private final Delay writes;
-    private final Delay others;
+    private final DelayDistribution writes;
+    private final DelayDistribution others;
     private final @Nullable NodeId slow;
-    private final DelayLine line;
-    private final Crossings crossings;
+    private final DelayScheduler line;
+    private final LinkObserver crossings;
     private volatile boolean begun;
 
     /**
-     * @param slow whatever of a request is sent to it takes {@link Fault#SLOW_NANOS} longer, or
-     *     null
+     * @param slow whatever of a request is sent to it takes {@link NodeCondition#SLOW_NANOS}
+     *     longer, or null
      * @param crossings told of every message when it is sent and when an answer arrives
      */
-    DelayedWires(Links links, @Nullable NodeId slow, DelayLine line, Crossings crossings) {
+    DelayedWires(
+            LatencyProfile links,
+            @Nullable NodeId slow,
+            DelayScheduler line,
+            LinkObserver crossings) {
         this.writes = links.writes();
         this.others = links.others();
         this.slow = slow;
@@ -57,22 +61,22 @@ final class DelayedWires implements Wires {
     }
 
     private long delay(NodeId to, Message message, RandomGenerator random) {
-        Delay delay = of(message);
+        DelayDistribution delay = of(message);
         if (!begun || delay == null) {
             return 0;
         }
-        return delay.nanos(random) + (to.equals(slow) ? Fault.SLOW_NANOS : 0);
+        return delay.nanos(random) + (to.equals(slow) ? NodeCondition.SLOW_NANOS : 0);
     }
 
     /** The link's delay for such a message, or null where it is no part of a read or a write. */
-    private @Nullable Delay of(Message message) {
+    private @Nullable DelayDistribution of(Message message) {
         return switch (message) {
-            case Request.Replicate _, Request.ForwardWrite _ -> writes;
-            case Request.Read _,
-                    Reply.HeldReply _,
-                    Reply.Stored _,
-                    Reply.Forwarded _,
-                    Reply.Refused _ ->
+            case PeerRequest.Replicate _, PeerRequest.ForwardWrite _ -> writes;
+            case PeerRequest.Read _,
+                    PeerReply.ReadReply _,
+                    PeerReply.Stored _,
+                    PeerReply.Forwarded _,
+                    PeerReply.Refused _ ->
                     others;
             default -> null;
         };

@@ -8,8 +8,8 @@ import coterie.config.SettingSources;
 import coterie.config.Settings;
 import coterie.replication.api.KeyValueStore;
 import coterie.ring.NodeId;
+import coterie.server.HostContext;
 import coterie.server.LocalCluster;
-import coterie.server.ProcessShare;
 import coterie.server.Server;
 import coterie.server.StartException;
 import coterie.telemetry.Logging;
@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A cluster of real nodes in this process, with real sockets and with LMDB in a temporary
- * directory. Once it has started, its keys are loaded and the fault of its {@link Shape} is in
- * effect.
+ * directory. Once it has started, its keys are loaded and the fault of its {@link ClusterSetup} is
+ * in effect.
  */
 final class InProcessCluster implements AutoCloseable {
 
@@ -42,28 +42,31 @@ final class InProcessCluster implements AutoCloseable {
         Runtime.getRuntime().addShutdownHook(new Thread(InProcessCluster::closeShared));
     }
 
-    private final Shape shape;
+    private final ClusterSetup shape;
     private final TempDirectory directory;
-    private final DelayLine line = new DelayLine();
+    private final DelayScheduler line = new DelayScheduler();
     private final NodeId last;
     private final DelayedWires wires;
     private final LocalCluster cluster;
-    private final Keyspace keyspace;
+    private final CostKeyspace keyspace;
 
-    private InProcessCluster(Shape shape, int keys, Crossings crossings)
+    private InProcessCluster(ClusterSetup shape, int keys, LinkObserver crossings)
             throws StartException, IOException {
         this.shape = shape;
         this.directory = TempDirectory.create();
-        this.keyspace = new Keyspace(keys);
+        this.keyspace = new CostKeyspace(keys);
         this.last = new NodeId("n" + shape.nodes());
         this.wires =
                 new DelayedWires(
-                        shape.links(), shape.fault() == Fault.SLOW ? last : null, line, crossings);
+                        shape.links(),
+                        shape.fault() == NodeCondition.SLOW ? last : null,
+                        line,
+                        crossings);
         SettingSources sources =
                 new SettingSources().flag(Setting.STORAGE_DURABILITY, shape.durability());
         int cores = Runtime.getRuntime().availableProcessors();
-        ProcessShare host =
-                new ProcessShare(cores, "benchmark", InProcessCluster::broken).with(wires);
+        HostContext host =
+                new HostContext(cores, "benchmark", InProcessCluster::broken).with(wires);
         this.cluster =
                 new LocalCluster(
                         shape.nodes(), ANY_PORT, directory.path(), Settings.from(sources), host);
@@ -76,7 +79,8 @@ final class InProcessCluster implements AutoCloseable {
      * @param keys how many for each of them
      * @param crossings told of what the nodes say to each other
      */
-    static InProcessCluster start(Shape shape, List<Need> needs, int keys, Crossings crossings)
+    static InProcessCluster start(
+            ClusterSetup shape, List<QuorumSize> needs, int keys, LinkObserver crossings)
             throws StartException, InterruptedException, IOException {
         InProcessCluster started = new InProcessCluster(shape, keys, crossings);
         try {
@@ -88,12 +92,13 @@ final class InProcessCluster implements AutoCloseable {
         }
     }
 
-    private void start(List<Need> needs) throws StartException, InterruptedException, IOException {
+    private void start(List<QuorumSize> needs)
+            throws StartException, InterruptedException, IOException {
         cluster.start();
-        for (Need need : needs) {
+        for (QuorumSize need : needs) {
             keyspace.load(entries(), need);
         }
-        if (shape.fault() == Fault.DEAD) {
+        if (shape.fault() == NodeCondition.DEAD) {
             cluster.kill(last);
             awaitUnreachable(cluster, last);
         }
@@ -104,17 +109,17 @@ final class InProcessCluster implements AutoCloseable {
      * Returns the shared cluster, after replacing it if it has another shape. JMH creates new state
      * for each case, so cases can only share a cluster through a static field.
      */
-    static synchronized InProcessCluster shared(Shape shape)
+    static synchronized InProcessCluster shared(ClusterSetup shape)
             throws StartException, InterruptedException, IOException {
         if (shared == null || !shared.shape.equals(shape)) {
             closeShared();
-            List<Need> needs =
-                    Choice.LISTED.stream()
+            List<QuorumSize> needs =
+                    QuorumSetting.LISTED.stream()
                             .filter(choice -> choice.n() <= shape.nodes())
                             .flatMap(choice -> Stream.of(choice.read(), choice.write()))
                             .distinct()
                             .toList();
-            shared = start(shape, needs, SHARED_KEYS, Crossings.UNHEEDED);
+            shared = start(shape, needs, SHARED_KEYS, LinkObserver.UNHEEDED);
         }
         return shared;
     }
@@ -137,7 +142,7 @@ final class InProcessCluster implements AutoCloseable {
         List<Server> entries = new ArrayList<>();
         for (NodeId id : cluster.nodes()) {
             Server server = cluster.running(id);
-            if (server != null && (shape.fault() == Fault.QUIET || !id.equals(last))) {
+            if (server != null && (shape.fault() == NodeCondition.QUIET || !id.equals(last))) {
                 entries.add(server);
             }
         }
@@ -172,11 +177,11 @@ final class InProcessCluster implements AutoCloseable {
         throw new IOException(server.url() + " knows no " + member);
     }
 
-    Shape shape() {
+    ClusterSetup shape() {
         return shape;
     }
 
-    Keyspace keyspace() {
+    CostKeyspace keyspace() {
         return keyspace;
     }
 

@@ -1,7 +1,7 @@
 package coterie.benchmarks.prices;
 
 import coterie.benchmarks.harness.BenchmarkCommand;
-import coterie.benchmarks.harness.Progress;
+import coterie.benchmarks.harness.ProgressPrinter;
 import coterie.benchmarks.harness.Runs;
 import coterie.benchmarks.harness.TableOptions;
 import coterie.replication.api.Quorum;
@@ -121,17 +121,18 @@ public final class PricesCommand extends BenchmarkCommand {
         if (runs < 1 || clients < 1 || fewClients < 1 || (seconds != null && seconds <= 0)) {
             throw new IllegalArgumentException("--runs, --clients and --seconds must be above 0");
         }
-        List<PriceList.Part> parts = parts();
-        Map<Case, Runs<Price>> prices = new PriceList(extent(), new Progress(err())).measure(parts);
-        PriceTable table = new PriceTable(parts, prices);
-        PriceCharts charts = new PriceCharts(parts, prices);
+        List<CostBenchmarkRunner.Part> parts = parts();
+        Map<CostCase, Runs<RequestCost>> prices =
+                new CostBenchmarkRunner(extent(), new ProgressPrinter(err())).measure(parts);
+        CostTable table = new CostTable(parts, prices);
+        CostCharts charts = new CostCharts(parts, prices);
         tables.write("prices", table::markdown, table::csv, charts.all());
         return 0;
     }
 
-    private PriceList.Extent extent() {
+    private CostBenchmarkRunner.Extent extent() {
         Duration standard = isShort ? SHORT : Duration.ofSeconds(2);
-        return new PriceList.Extent(
+        return new CostBenchmarkRunner.Extent(
                 runs,
                 clients,
                 fewClients,
@@ -140,34 +141,34 @@ public final class PricesCommand extends BenchmarkCommand {
                 isShort ? SHORT_HEAT : HEAT);
     }
 
-    private List<PriceList.Part> parts() {
+    private List<CostBenchmarkRunner.Part> parts() {
         boolean chosen =
                 !(nodes.isEmpty()
                         && links.isEmpty()
                         && faults.isEmpty()
                         && durability.isEmpty()
                         && quorums.isEmpty());
-        return chosen ? combinations() : Selection.of(isShort);
+        return chosen ? combinations() : DefaultCostSections.of(isShort);
     }
 
-    private List<PriceList.Part> combinations() {
-        List<PriceList.Part> parts = new ArrayList<>();
+    private List<CostBenchmarkRunner.Part> combinations() {
+        List<CostBenchmarkRunner.Part> parts = new ArrayList<>();
         for (int count : nodes.isEmpty() ? List.of(3) : nodes) {
-            if (Choice.LISTED.stream().noneMatch(choice -> choice.belongsTo(count))) {
+            if (QuorumSetting.LISTED.stream().noneMatch(choice -> choice.belongsTo(count))) {
                 throw new IllegalArgumentException("--nodes '" + count + "' is neither 3 nor 5");
             }
             for (String link : orElse(links, "none")) {
                 for (String fault : orElse(faults, "quiet")) {
                     for (String synced : orElse(durability, "sync")) {
-                        Shape shape =
-                                new Shape(
+                        ClusterSetup shape =
+                                new ClusterSetup(
                                         count,
-                                        Links.labelled(link),
-                                        named(List.of(Fault.values()), fault),
+                                        LatencyProfile.labelled(link),
+                                        named(List.of(NodeCondition.values()), fault),
                                         isSynced(synced));
                         for (String quorum : orElse(quorums, "strict")) {
                             parts.add(
-                                    new PriceList.Part(
+                                    new CostBenchmarkRunner.Part(
                                             shape,
                                             named(
                                                     List.of(Quorum.Kind.STRICT, Quorum.Kind.SLOPPY),

@@ -38,13 +38,13 @@ public class RequestPrices {
     @Param("3")
     public int nodes;
 
-    /** What lies between them, by {@link Links#label}. */
+    /** What lies between them, by {@link LatencyProfile#label}. */
     @Param("none")
     public String links = "none";
 
     /** What is wrong with the last one. */
     @Param({"QUIET", "SLOW", "DEAD"})
-    public Fault fault = Fault.QUIET;
+    public NodeCondition fault = NodeCondition.QUIET;
 
     /** Whether writes are synced before they are acknowledged. */
     @Param({"true", "false"})
@@ -58,7 +58,7 @@ public class RequestPrices {
     @Param({"1/1", "3/1", "3/2", "3/3"})
     public String replicas = "3/1";
 
-    private Need need = new Need(3, 1);
+    private QuorumSize need = new QuorumSize(3, 1);
     private @Nullable InProcessCluster cluster;
 
     /** Made by JMH. */
@@ -67,12 +67,12 @@ public class RequestPrices {
     /** Takes the cluster of that shape. */
     @Setup
     public void stand() throws StartException, InterruptedException, IOException {
-        need = Need.of(replicas);
+        need = QuorumSize.of(replicas);
         cluster =
                 InProcessCluster.shared(
-                        new Shape(
+                        new ClusterSetup(
                                 nodes,
-                                Links.labelled(links.toLowerCase(Locale.ROOT)),
+                                LatencyProfile.labelled(links.toLowerCase(Locale.ROOT)),
                                 fault,
                                 synced));
     }
@@ -84,7 +84,7 @@ public class RequestPrices {
         /** How many requests failed. */
         public long failed;
 
-        private @Nullable Client client;
+        private @Nullable InProcessClient client;
 
         /** Made by JMH. */
         public Caller() {}
@@ -94,7 +94,9 @@ public class RequestPrices {
         public void come(RequestPrices prices, ThreadParams threads) {
             InProcessCluster cluster = prices.cluster;
             if (cluster != null) {
-                client = new Client(cluster, threads.getThreadIndex(), threads.getThreadCount());
+                client =
+                        new InProcessClient(
+                                cluster, threads.getThreadIndex(), threads.getThreadCount());
             }
         }
 
@@ -104,8 +106,8 @@ public class RequestPrices {
             }
         }
 
-        private Client client() {
-            Client present = client;
+        private InProcessClient client() {
+            InProcessClient present = client;
             if (present == null) {
                 throw new IllegalStateException("no client yet");
             }
@@ -140,13 +142,13 @@ public class RequestPrices {
     /** A read in a session. */
     @Benchmark
     public void sessionRead(Caller caller) throws InterruptedException {
-        caller.count(caller.client().read(Need.STRONG, Quorum.Kind.SESSION));
+        caller.count(caller.client().read(QuorumSize.STRONG, Quorum.Kind.SESSION));
     }
 
     /** A write in a session, with its context. */
     @Benchmark
     public void sessionWrite(Caller caller) throws InterruptedException {
-        caller.count(caller.client().write(Need.STRONG, Quorum.Kind.SESSION));
+        caller.count(caller.client().write(QuorumSize.STRONG, Quorum.Kind.SESSION));
     }
 
     /** A snapshot of two strong keys. */

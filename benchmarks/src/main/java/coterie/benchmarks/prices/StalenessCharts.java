@@ -1,11 +1,11 @@
 package coterie.benchmarks.prices;
 
-import coterie.advice.Wars;
+import coterie.advice.WarsModel;
 import coterie.benchmarks.charts.Axis;
 import coterie.benchmarks.charts.Chart;
 import coterie.benchmarks.charts.LineChart;
+import coterie.benchmarks.charts.MeasuredValue;
 import coterie.benchmarks.charts.Point;
-import coterie.benchmarks.charts.Reading;
 import coterie.benchmarks.charts.Series;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -20,13 +20,13 @@ import java.util.Map;
 final class StalenessCharts {
     private static final double PERCENT = 100;
 
-    private final List<Staleness> results;
+    private final List<StalenessResult> results;
     private final long seed;
 
     /**
      * @param seed of the predictions
      */
-    StalenessCharts(List<Staleness> results, long seed) {
+    StalenessCharts(List<StalenessResult> results, long seed) {
         this.results = List.copyOf(results);
         this.seed = seed;
     }
@@ -34,18 +34,18 @@ final class StalenessCharts {
     /** By the names that their files end in. */
     Map<String, Chart> all() {
         Map<String, Chart> charts = new LinkedHashMap<>();
-        for (Staleness result : results) {
+        for (StalenessResult result : results) {
             String links = result.shape().links().label().toLowerCase(Locale.ROOT);
-            charts.put(links, chart(result, Wars.Model.REMOTE));
-            charts.put(links + "-coordinated", chart(result, Wars.Model.COORDINATED));
+            charts.put(links, chart(result, WarsModel.Model.REMOTE));
+            charts.put(links + "-coordinated", chart(result, WarsModel.Model.COORDINATED));
         }
         return charts;
     }
 
-    private Chart chart(Staleness result, Wars.Model model) {
-        String predicted = model == Wars.Model.REMOTE ? "PBS" : "PBS, told who coordinates";
+    private Chart chart(StalenessResult result, WarsModel.Model model) {
+        String predicted = model == WarsModel.Model.REMOTE ? "PBS" : "PBS, told who coordinates";
         List<Series> series = new ArrayList<>();
-        for (Staleness.Series one : result.series()) {
+        for (StalenessResult.Series one : result.series()) {
             series.add(
                     new Series(
                             one.choice() + " measured",
@@ -56,7 +56,7 @@ final class StalenessCharts {
                         new Series(
                                 one.choice() + " " + predicted,
                                 one.points().stream()
-                                        .map(Staleness.Point::laterMillis)
+                                        .map(StalenessResult.Point::laterMillis)
                                         .map(later -> predicted(freshFrom, later))
                                         .toList(),
                                 true));
@@ -69,17 +69,17 @@ final class StalenessCharts {
                 series);
     }
 
-    private static Point measured(Staleness.Point point) {
+    private static Point measured(StalenessResult.Point point) {
         double[] confidence = point.confidence();
         return new Point(
                 point.laterMillis(),
-                new Reading(
+                new MeasuredValue(
                         PERCENT * (1 - point.staleShare()),
                         PERCENT * (1 - confidence[1]),
                         PERCENT * (1 - confidence[0])));
     }
 
     private static Point predicted(double[] freshFrom, double laterMillis) {
-        return new Point(laterMillis, PERCENT * (1 - Wars.staleShare(freshFrom, laterMillis)));
+        return new Point(laterMillis, PERCENT * (1 - WarsModel.staleShare(freshFrom, laterMillis)));
     }
 }

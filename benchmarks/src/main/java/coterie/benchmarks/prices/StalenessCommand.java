@@ -1,7 +1,7 @@
 package coterie.benchmarks.prices;
 
 import coterie.benchmarks.harness.BenchmarkCommand;
-import coterie.benchmarks.harness.Progress;
+import coterie.benchmarks.harness.ProgressPrinter;
 import coterie.benchmarks.harness.TableOptions;
 import coterie.server.StartException;
 import java.io.IOException;
@@ -81,10 +81,10 @@ public final class StalenessCommand extends BenchmarkCommand {
         if (rate < 1 || (trials != null && trials < 1)) {
             throw new IllegalArgumentException("--rate and --trials must be at least 1");
         }
-        List<Staleness> results = new ArrayList<>();
-        for (Links link : chosen()) {
-            Shape shape = new Shape(NODES, link, Fault.QUIET, !async);
-            new Progress(err()).line(shape.toString());
+        List<StalenessResult> results = new ArrayList<>();
+        for (LatencyProfile link : chosen()) {
+            ClusterSetup shape = new ClusterSetup(NODES, link, NodeCondition.QUIET, !async);
+            new ProgressPrinter(err()).line(shape.toString());
             results.add(new StalenessTrial(plan(link)).run(shape));
         }
         StalenessTable table = new StalenessTable(results, seed);
@@ -93,14 +93,15 @@ public final class StalenessCommand extends BenchmarkCommand {
         return 0;
     }
 
-    private List<Links> chosen() {
+    private List<LatencyProfile> chosen() {
         return links.isEmpty()
-                ? List.of(Links.values())
-                : links.stream().map(Links::labelled).toList();
+                ? List.of(LatencyProfile.values())
+                : links.stream().map(LatencyProfile::labelled).toList();
     }
 
-    private StalenessTrial.Plan plan(Links link) {
-        List<Choice> choices = Choice.LISTED.stream().filter(choice -> !choice.overlaps()).toList();
+    private StalenessTrial.Plan plan(LatencyProfile link) {
+        List<QuorumSetting> choices =
+                QuorumSetting.LISTED.stream().filter(choice -> !choice.overlaps()).toList();
         Integer given = trials;
         int standard = isShort ? SHORT_TRIALS : TRIALS;
         return new StalenessTrial.Plan(
@@ -108,7 +109,7 @@ public final class StalenessCommand extends BenchmarkCommand {
     }
 
     /** From right after the acknowledgement to well beyond what the links let one expect. */
-    private List<Double> times(Links link) {
+    private List<Double> times(LatencyProfile link) {
         double most =
                 switch (link) {
                     case NONE, LNKD_SSD -> MAX_MILLIS_QUICK;

@@ -3,8 +3,8 @@ package coterie.benchmarks.prices;
 import static coterie.benchmarks.harness.Formats.format;
 import static coterie.benchmarks.harness.Formats.number;
 
-import coterie.advice.Wars;
-import coterie.benchmarks.harness.Table;
+import coterie.advice.WarsModel;
+import coterie.benchmarks.harness.ResultTable;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,24 +18,24 @@ final class StalenessTable {
     /** One point of a series, with the predictions of both models for that series. */
     @SuppressWarnings("ArrayRecordComponent") // rows are never compared
     private record Row(
-            Shape shape,
-            Staleness.Series series,
-            Staleness.Point point,
+            ClusterSetup shape,
+            StalenessResult.Series series,
+            StalenessResult.Point point,
             double @Nullable [] remote,
             double @Nullable [] coordinated) {}
 
-    private final List<Staleness> results;
+    private final List<StalenessResult> results;
     private final long seed;
 
-    StalenessTable(List<Staleness> results, long seed) {
+    StalenessTable(List<StalenessResult> results, long seed) {
         this.results = List.copyOf(results);
         this.seed = seed;
     }
 
     /** Prints a table for each kind of link, with a row for the first point of each series. */
     void markdown(PrintWriter out) {
-        Table<Row> table =
-                new Table<Row>()
+        ResultTable<Row> table =
+                new ResultTable<Row>()
                         .column("N,R,W", row -> row.series().choice())
                         .column("reads", "%,d", row -> row.point().reads())
                         .column("stale right after the write (95 %)", row -> stale(row.point()))
@@ -44,8 +44,8 @@ final class StalenessTable {
                         .column("99.9 % fresh from, ms", row -> from(row.series()))
                         .column("PBS", row -> visible(row.remote()))
                         .column("coordinated", row -> visible(row.coordinated()));
-        for (Staleness result : results) {
-            Shape shape = result.shape();
+        for (StalenessResult result : results) {
+            ClusterSetup shape = result.shape();
             out.printf("%n**%s**%n%n", shape);
             out.printf("- link, writes: %s%n", shape.links().writes());
             out.printf("- link, all else: %s%n", shape.links().others());
@@ -61,7 +61,7 @@ final class StalenessTable {
     void csv(PrintWriter out) {
         List<Row> rows = new ArrayList<>();
         results.forEach(result -> result.series().forEach(one -> rows.addAll(rows(result, one))));
-        new Table<Row>()
+        new ResultTable<Row>()
                 .column("nodes", row -> row.shape().nodes())
                 .column("links", row -> row.shape().links().label())
                 .column("durability", row -> row.shape().durability())
@@ -80,41 +80,45 @@ final class StalenessTable {
                 .csv(rows, out);
     }
 
-    private List<Row> rows(Staleness result, Staleness.Series series) {
-        double[] remote = result.predicted(Wars.Model.REMOTE, series.choice(), seed);
-        double[] coordinated = result.predicted(Wars.Model.COORDINATED, series.choice(), seed);
+    private List<Row> rows(StalenessResult result, StalenessResult.Series series) {
+        double[] remote = result.predicted(WarsModel.Model.REMOTE, series.choice(), seed);
+        double[] coordinated = result.predicted(WarsModel.Model.COORDINATED, series.choice(), seed);
         return series.points().stream()
                 .map(point -> new Row(result.shape(), series, point, remote, coordinated))
                 .toList();
     }
 
-    private static String stale(Staleness.Point point) {
+    private static String stale(StalenessResult.Point point) {
         double[] bounds = point.confidence();
         return format(
                 "%.1f %% (%.1f–%.1f)", 100 * point.staleShare(), 100 * bounds[0], 100 * bounds[1]);
     }
 
-    private static String from(Staleness.Series series) {
+    private static String from(StalenessResult.Series series) {
         double from = series.visibleFrom(VISIBLE);
         double last = series.points().getLast().laterMillis();
         return Double.isNaN(from) ? "> " + millis(last) : millis(from);
     }
 
     private static String share(double @Nullable [] freshFrom) {
-        return freshFrom == null ? "–" : format("%.1f %%", 100 * Wars.staleShare(freshFrom, 0));
+        return freshFrom == null
+                ? "–"
+                : format("%.1f %%", 100 * WarsModel.staleShare(freshFrom, 0));
     }
 
     private static String visible(double @Nullable [] freshFrom) {
-        return freshFrom == null ? "–" : millis(Math.max(0, Wars.quantile(freshFrom, VISIBLE)));
+        return freshFrom == null
+                ? "–"
+                : millis(Math.max(0, WarsModel.quantile(freshFrom, VISIBLE)));
     }
 
     private static double staleShare(double @Nullable [] freshFrom, Row row) {
         return freshFrom == null
                 ? Double.NaN
-                : Wars.staleShare(freshFrom, row.point().laterMillis());
+                : WarsModel.staleShare(freshFrom, row.point().laterMillis());
     }
 
-    private static String oneWay(OneWay times) {
+    private static String oneWay(WarsSamples times) {
         return "W %s, A %s, R %s, S %s, local %s"
                 .formatted(
                         ends(times.w()),
@@ -125,7 +129,9 @@ final class StalenessTable {
     }
 
     private static String ends(double[] sorted) {
-        return millis(Wars.quantile(sorted, .5)) + "–" + millis(Wars.quantile(sorted, .999));
+        return millis(WarsModel.quantile(sorted, .5))
+                + "–"
+                + millis(WarsModel.quantile(sorted, .999));
     }
 
     private static String millis(double millis) {

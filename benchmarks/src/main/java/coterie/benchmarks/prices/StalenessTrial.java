@@ -1,12 +1,12 @@
 package coterie.benchmarks.prices;
 
-import coterie.replication.api.Count;
-import coterie.replication.api.Evidence;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.KeyValueStore;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
+import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -41,8 +41,8 @@ final class StalenessTrial {
 
     private final Plan plan;
     private final SplittableRandom random;
-    private final Hops hops = new Hops();
-    private final Samples local = new Samples();
+    private final WarsRecorder hops = new WarsRecorder();
+    private final LatencySamples local = new LatencySamples();
     private final Semaphore room = new Semaphore(IN_PROGRESS);
     private final Content value = new Content("application/octet-stream", new byte[VALUE_BYTES]);
 
@@ -57,7 +57,7 @@ final class StalenessTrial {
      * @param seed determines the order of the trials and the nodes that they use
      */
     record Plan(
-            List<Choice> choices,
+            List<QuorumSetting> choices,
             List<Double> laterMillis,
             int trials,
             int perSecond,
@@ -73,7 +73,7 @@ final class StalenessTrial {
      * One write and the read that follows it. The slot identifies its choice and delay by their
      * positions in the plan.
      */
-    private record Trial(int number, Choice choice, int slot, double laterMillis) {
+    private record Trial(int number, QuorumSetting choice, int slot, double laterMillis) {
         static final int UNCOUNTED = -1;
 
         Key key() {
@@ -90,28 +90,29 @@ final class StalenessTrial {
     }
 
     /** Runs all trials on a new cluster of that shape. */
-    Staleness run(Shape shape) throws StartException, InterruptedException, IOException {
+    StalenessResult run(ClusterSetup shape)
+            throws StartException, InterruptedException, IOException {
         int slots = plan.choices().size() * plan.laterMillis().size();
         AtomicIntegerArray reads = new AtomicIntegerArray(slots);
         AtomicIntegerArray stale = new AtomicIntegerArray(slots);
         try (InProcessCluster cluster = InProcessCluster.start(shape, List.of(), 1, hops);
-                DelayLine later = new DelayLine()) {
+                DelayScheduler later = new DelayScheduler()) {
             pace(cluster, later, warmUp(), reads, stale);
             hops.record();
             pace(cluster, later, measured(), reads, stale);
         }
-        List<Staleness.Series> series = new ArrayList<>();
+        List<StalenessResult.Series> series = new ArrayList<>();
         for (int c = 0; c < plan.choices().size(); c++) {
-            List<Staleness.Point> points = new ArrayList<>();
+            List<StalenessResult.Point> points = new ArrayList<>();
             for (int t = 0; t < plan.laterMillis().size(); t++) {
                 int slot = c * plan.laterMillis().size() + t;
                 points.add(
-                        new Staleness.Point(
+                        new StalenessResult.Point(
                                 plan.laterMillis().get(t), reads.get(slot), stale.get(slot)));
             }
-            series.add(new Staleness.Series(plan.choices().get(c), points));
+            series.add(new StalenessResult.Series(plan.choices().get(c), points));
         }
-        return new Staleness(shape, hops.oneWay(local), series);
+        return new StalenessResult(shape, hops.oneWay(local), series);
     }
 
     private List<Trial> warmUp() {
@@ -132,7 +133,7 @@ final class StalenessTrial {
         int number = plan.unmeasured();
         for (int i = 0; i < plan.trials(); i++) {
             int slot = 0;
-            for (Choice choice : plan.choices()) {
+            for (QuorumSetting choice : plan.choices()) {
                 for (double millis : plan.laterMillis()) {
                     trials.add(new Trial(number++, choice, slot++, millis));
                 }
@@ -144,7 +145,7 @@ final class StalenessTrial {
 
     private void pace(
             InProcessCluster cluster,
-            DelayLine line,
+            DelayScheduler line,
             List<Trial> trials,
             AtomicIntegerArray reads,
             AtomicIntegerArray stale)
@@ -164,14 +165,14 @@ final class StalenessTrial {
 
     private void begin(
             InProcessCluster cluster,
-            DelayLine line,
+            DelayScheduler line,
             Trial trial,
             AtomicIntegerArray reads,
             AtomicIntegerArray stale) {
         int nodes = cluster.shape().nodes();
         int writer = random.nextInt(nodes);
         int reader = (writer + 1 + random.nextInt(nodes - 1)) % nodes;
-        Choice choice = trial.choice();
+        QuorumSetting choice = trial.choice();
         Key key = trial.key();
         PutRequest put =
                 new PutRequest(
@@ -179,7 +180,7 @@ final class StalenessTrial {
                         value,
                         null,
                         choice.n(),
-                        new Count.Exactly(choice.w()),
+                        new ReplicaCount.Exactly(choice.w()),
                         Quorum.Kind.STRICT,
                         TIMEOUT_NANOS);
         entry(cluster, writer)
@@ -212,7 +213,7 @@ final class StalenessTrial {
     }
 
     /** A write that its coordinator alone had acknowledged tells how long that took by itself. */
-    private void measureLocal(Trial trial, Evidence evidence) {
+    private void measureLocal(Trial trial, QuorumReceipt evidence) {
         Long sent = hops.takeFirstSent(trial.key());
         boolean alone =
                 evidence.replicas().size() == 1
@@ -228,13 +229,13 @@ final class StalenessTrial {
             WriteOutcome.Written written,
             AtomicIntegerArray reads,
             AtomicIntegerArray stale) {
-        Choice choice = trial.choice();
+        QuorumSetting choice = trial.choice();
         reader.get(
                 new GetRequest(
                         trial.key(),
                         null,
                         choice.n(),
-                        new Count.Exactly(choice.r()),
+                        new ReplicaCount.Exactly(choice.r()),
                         Quorum.Kind.STRICT,
                         TIMEOUT_NANOS),
                 outcome -> {

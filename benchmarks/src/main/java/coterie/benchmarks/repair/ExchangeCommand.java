@@ -1,7 +1,7 @@
 package coterie.benchmarks.repair;
 
 import coterie.benchmarks.harness.BenchmarkCommand;
-import coterie.benchmarks.harness.Table;
+import coterie.benchmarks.harness.ResultTable;
 import java.io.PrintWriter;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -69,8 +69,8 @@ public final class ExchangeCommand extends BenchmarkCommand {
     private record Row(ExchangeCost cost, ExchangeCost equal) {}
 
     private void print(PrintWriter out) {
-        Table<Row> table =
-                new Table<Row>()
+        ResultTable<Row> table =
+                new ResultTable<Row>()
                         .column("keys", 9, "%,d", row -> row.cost().keys())
                         .column("differing", 9, "%,d", row -> row.cost().differing())
                         .column("repaired", 9, "%,d", row -> row.cost().repaired())

@@ -32,8 +32,8 @@ final class TwoReplicas {
     private static final List<NodeId> IDS = List.of(new NodeId("n1"), new NodeId("n2"));
 
     private final VirtualTime time = new VirtualTime();
-    private final Wire wire = new Wire(time);
-    private final List<Replica> replicas;
+    private final CountingTransport wire = new CountingTransport(time);
+    private final List<InMemoryNode> replicas;
     private final int valueBytes;
     private int keys;
     private int newestVersion = 1;
@@ -53,7 +53,7 @@ final class TwoReplicas {
         this.replicas =
                 IDS.stream()
                         .map(id ->
-                                new Replica(
+                                new InMemoryNode(
                                         id,
                                         ring,
                                         time,
@@ -73,7 +73,7 @@ final class TwoReplicas {
     /** Gives both the same first version of keys, up to so many. */
     void fill(int upTo) {
         for (; keys < upTo; keys++) {
-            Written written = Written.of(keys, 1, valueBytes);
+            KeyVersion written = KeyVersion.of(keys, 1, valueBytes);
             replicas.forEach(replica -> store(replica, written));
         }
         runUntil(() -> inProgress == 0);
@@ -90,7 +90,7 @@ final class TwoReplicas {
         long bytes = 0;
         for (int i = 0; i < count; i++) {
             int key = (int) ((long) i * keys / count);
-            Written written = Written.of(key, newestVersion, valueBytes);
+            KeyVersion written = KeyVersion.of(key, newestVersion, valueBytes);
             store(replicas.get(i % replicas.size()), written);
             bytes += written.bytes();
         }
@@ -98,7 +98,7 @@ final class TwoReplicas {
         return bytes;
     }
 
-    private void store(Replica replica, Written written) {
+    private void store(InMemoryNode replica, KeyVersion written) {
         inProgress++;
         replica.store(
                 written,
@@ -131,9 +131,9 @@ final class TwoReplicas {
                 status.keysRepaired(),
                 wire.messages(),
                 wire.bytes(),
-                wire.bytes(Traffic.TREES),
-                wire.bytes(Traffic.VERSIONS),
-                wire.bytes(Traffic.OBJECTS),
+                wire.bytes(RepairTraffic.TREES),
+                wire.bytes(RepairTraffic.VERSIONS),
+                wire.bytes(RepairTraffic.OBJECTS),
                 objectBytes);
     }
 

@@ -1,14 +1,14 @@
 package coterie.benchmarks.repair;
 
 import coterie.benchmarks.harness.BenchmarkCommand;
+import coterie.benchmarks.harness.ResultTable;
 import coterie.benchmarks.harness.Runs;
-import coterie.benchmarks.harness.Table;
 import coterie.benchmarks.harness.TempDirectory;
 import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
 import coterie.storage.core.Engine;
 import coterie.storage.core.StorageSettings;
-import coterie.storage.lmdb.DataFolder;
+import coterie.storage.lmdb.DataDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -81,13 +81,16 @@ public final class UpkeepCommand extends BenchmarkCommand {
         return 0;
     }
 
-    private List<UpkeepTrial.Took> measure(Path dir) throws IOException, InterruptedException {
+    private List<TreeMaintenanceTrial.Took> measure(Path dir)
+            throws IOException, InterruptedException {
         NodeId node = new NodeId("n1");
         ClusterId cluster = ClusterId.of(List.of(node), TwoReplicas.PARTITIONS);
-        try (DataFolder data = DataFolder.open(dir, cluster, node, StorageSettings.defaults(1))) {
-            Engine engine = data.openShard(0, UpkeepTrial.partitioner(), Runnable::run);
-            UpkeepTrial trial = new UpkeepTrial(engine, "shard-0-", keys, valueBytes);
-            List<UpkeepTrial.Took> took = new ArrayList<>();
+        try (DataDirectory data =
+                DataDirectory.open(dir, cluster, node, StorageSettings.defaults(1))) {
+            Engine engine = data.openShard(0, TreeMaintenanceTrial.partitioner(), Runnable::run);
+            TreeMaintenanceTrial trial =
+                    new TreeMaintenanceTrial(engine, "shard-0-", keys, valueBytes);
+            List<TreeMaintenanceTrial.Took> took = new ArrayList<>();
             trial.fill();
             for (int turn = 0; turn < turns; turn++) {
                 took.add(trial.measure(writes));
@@ -99,15 +102,15 @@ public final class UpkeepCommand extends BenchmarkCommand {
         }
     }
 
-    private record Row(String name, ToDoubleFunction<UpkeepTrial.Took> figure) {}
+    private record Row(String name, ToDoubleFunction<TreeMaintenanceTrial.Took> figure) {}
 
-    private void print(Runs<UpkeepTrial.Took> runs) {
+    private void print(Runs<TreeMaintenanceTrial.Took> runs) {
         List<Row> rows =
                 List.of(
                         new Row("shard's threads, µs", run -> run.writerNanos() / NANOS_PER_MICRO),
                         new Row("upkeep alone, µs", run -> run.upkeepNanos() / NANOS_PER_MICRO),
                         new Row("upkeep adds, %", run -> PERCENT * run.share()));
-        new Table<Row>()
+        new ResultTable<Row>()
                 .column("for each write", -22, "%s", Row::name)
                 .column("median", 9, "%.2f", row -> runs.upperMedian(row.figure()))
                 .column("least", 9, "%.2f", row -> runs.min(row.figure()))

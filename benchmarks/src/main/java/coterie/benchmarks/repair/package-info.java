@@ -4,10 +4,11 @@
  * to a write.
  *
  * <p>In reading order: {@link coterie.benchmarks.repair.TwoReplicas} runs two whole nodes in one
- * thread and in {@link coterie.simulator.VirtualTime}. A {@link coterie.benchmarks.repair.Wire}
- * counts their messages, and {@link coterie.benchmarks.repair.ExchangeCost} is the result of one
- * round. {@link coterie.benchmarks.repair.UpkeepTrial} writes to a real shard and repeats only the
- * tree updates.
+ * thread and in {@link coterie.simulator.VirtualTime}. A {@link
+ * coterie.benchmarks.repair.CountingTransport} counts their messages, and {@link
+ * coterie.benchmarks.repair.ExchangeCost} is the result of one round. {@link
+ * coterie.benchmarks.repair.TreeMaintenanceTrial} writes to a real shard and repeats only the tree
+ * updates.
  *
  * <p>This package must not depend on the steps of the repair protocol. It sees only message types
  * and stored records.

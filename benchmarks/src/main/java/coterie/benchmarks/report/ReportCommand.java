@@ -3,7 +3,7 @@ package coterie.benchmarks.report;
 import coterie.benchmarks.harness.BenchmarkCommand;
 import coterie.benchmarks.harness.LauncherOption;
 import coterie.benchmarks.load.ProcessCluster;
-import coterie.benchmarks.simulation.Commit;
+import coterie.benchmarks.simulation.GitCommit;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Path;
@@ -71,17 +71,18 @@ public final class ReportCommand extends BenchmarkCommand {
 
     @Override
     protected int run() throws IOException, InterruptedException {
-        List<Chapter> all = Chapter.all(isShort);
-        List<Chapter> chosen = chosen(all);
-        String commit = Commit.current();
+        List<ReportEntry> all = ReportEntry.all(isShort);
+        List<ReportEntry> chosen = chosen(all);
+        String commit = GitCommit.current();
         if (commit.endsWith("-dirty") && !isDirtyAllowed && !isPlan) {
             throw new IllegalArgumentException(
                     "sources differ from commit %s, so the results could not be reproduced; commit them, or use"
                                     .formatted(commit.replace("-dirty", ""))
                             + " --dirty");
         }
-        Report report = new Report(output, commit, this::launch, System::nanoTime, err());
-        List<Chapter> missing = isAgain ? chosen : report.missing(chosen);
+        ReportRunner report =
+                new ReportRunner(output, commit, this::launch, System::nanoTime, err());
+        List<ReportEntry> missing = isAgain ? chosen : report.missing(chosen);
         report.announce(missing);
         if (isPlan) {
             return 0;
@@ -117,14 +118,15 @@ public final class ReportCommand extends BenchmarkCommand {
         }
     }
 
-    private List<Chapter> chosen(List<Chapter> all) {
+    private List<ReportEntry> chosen(List<ReportEntry> all) {
         List<String> unknown = new ArrayList<>(only);
         all.forEach(chapter -> unknown.remove(chapter.name()));
         if (!unknown.isEmpty()) {
             throw new IllegalArgumentException(
                     "--only '%s' is not one of %s"
                             .formatted(
-                                    unknown.getFirst(), all.stream().map(Chapter::name).toList()));
+                                    unknown.getFirst(),
+                                    all.stream().map(ReportEntry::name).toList()));
         }
         return only.isEmpty()
                 ? all

@@ -6,8 +6,8 @@ import coterie.cli.StandardStream;
 import coterie.cli.Subcommand;
 import coterie.cli.ToolCommands;
 import coterie.config.FileProblem;
-import coterie.consensus.simulation.Script;
-import coterie.replication.transaction.CommitPlay;
+import coterie.consensus.simulation.ProtocolDemo;
+import coterie.replication.transaction.CommitDemo;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -72,7 +72,7 @@ public final class ProtocolCommand implements Subcommand {
     @Override
     public Integer call() {
         CommandLine line = Objects.requireNonNull(spec).commandLine();
-        Map<String, Map<String, Script>> all = scripts();
+        Map<String, Map<String, ProtocolDemo>> all = scripts();
         if (lists) {
             if (name != null) {
                 all = Map.of(name, pick(line, "protocol", name, all));
@@ -80,8 +80,8 @@ public final class ProtocolCommand implements Subcommand {
             all.forEach((protocol, scenarios) ->
                     line.getOut().println(protocol + ": " + String.join(", ", scenarios.keySet())));
         } else {
-            Map<String, Script> scenarios = pick(line, "protocol", name, all);
-            Script script =
+            Map<String, ProtocolDemo> scenarios = pick(line, "protocol", name, all);
+            ProtocolDemo script =
                     scenario == null
                             ? scenarios.values().iterator().next()
                             : pick(line, "scenario", scenario, scenarios);
@@ -131,19 +131,19 @@ public final class ProtocolCommand implements Subcommand {
     }
 
     /** By protocol and scenario. */
-    static Map<String, Map<String, Script>> scripts() {
-        List<Script> scripts = new ArrayList<>(Script.all());
-        for (CommitPlay.Protocol protocol : CommitPlay.Protocol.values()) {
-            for (CommitPlay.Trouble trouble : CommitPlay.Trouble.values()) {
+    static Map<String, Map<String, ProtocolDemo>> scripts() {
+        List<ProtocolDemo> scripts = new ArrayList<>(ProtocolDemo.all());
+        for (CommitDemo.Protocol protocol : CommitDemo.Protocol.values()) {
+            for (CommitDemo.CoordinatorFailure trouble : CommitDemo.CoordinatorFailure.values()) {
                 scripts.add(
-                        new Script(
+                        new ProtocolDemo(
                                 protocol.toString(),
                                 trouble.toString(),
                                 1,
-                                _ -> CommitPlay.play(protocol, trouble)));
+                                _ -> CommitDemo.play(protocol, trouble)));
             }
         }
-        Map<String, Map<String, Script>> all = new LinkedHashMap<>();
+        Map<String, Map<String, ProtocolDemo>> all = new LinkedHashMap<>();
         scripts.forEach(script ->
                 all.computeIfAbsent(script.protocol(), _ -> new LinkedHashMap<>())
                         .put(script.scenario(), script));

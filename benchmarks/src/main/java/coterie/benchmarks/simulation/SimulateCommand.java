@@ -3,11 +3,11 @@ package coterie.benchmarks.simulation;
 import coterie.cli.Subcommand;
 import coterie.cli.ToolCommands;
 import coterie.consensus.simulation.LogProtocol;
-import coterie.replication.simulation.Fault;
+import coterie.replication.simulation.PlantedFault;
 import coterie.replication.simulation.Scenario;
 import coterie.replication.simulation.Simulation;
 import coterie.replication.simulation.Violation;
-import coterie.replication.transaction.CommitPlay;
+import coterie.replication.transaction.CommitDemo;
 import coterie.simulator.Seeds;
 import java.io.PrintWriter;
 import java.util.List;
@@ -83,7 +83,7 @@ public final class SimulateCommand implements Subcommand {
             description =
                     "Plant this fault in every node, to see it detected: ${COMPLETION-CANDIDATES}."
                             + " Default: ${DEFAULT-VALUE}.")
-    private Fault fault = Fault.NONE;
+    private PlantedFault fault = PlantedFault.NONE;
 
     @Option(names = "--trace", description = "Print every event with its time in seconds.")
     private boolean trace;
@@ -101,14 +101,14 @@ public final class SimulateCommand implements Subcommand {
             description =
                     "Instead of seeds, print the transcript of one atomic commit:"
                             + " ${COMPLETION-CANDIDATES}.")
-    private CommitPlay.@Nullable Protocol protocol;
+    private CommitDemo.@Nullable Protocol protocol;
 
     @Option(
             names = "--scenario",
             paramLabel = "NAME",
             description =
                     "What happens after the votes: ${COMPLETION-CANDIDATES}. Default: healthy.")
-    private CommitPlay.@Nullable Trouble trouble;
+    private CommitDemo.@Nullable CoordinatorFailure trouble;
 
     /** Made by the command line. */
     public SimulateCommand() {}
@@ -165,14 +165,15 @@ public final class SimulateCommand implements Subcommand {
     }
 
     /** That a classic breaks the rule is what was asked for, so the status is 0 all the same. */
-    private int play(CommandLine line, CommitPlay.Protocol chosen) {
+    private int play(CommandLine line, CommitDemo.Protocol chosen) {
         for (OptionSpec option : line.getParseResult().matchedOptions()) {
             if (!List.of("--protocol", "--scenario").contains(option.longestName())) {
                 throw new ParameterException(
                         line, option.longestName() + " does not go with --protocol");
             }
         }
-        CommitPlay.transcript(chosen, trouble == null ? CommitPlay.Trouble.HEALTHY : trouble)
+        CommitDemo.transcript(
+                        chosen, trouble == null ? CommitDemo.CoordinatorFailure.HEALTHY : trouble)
                 .forEach(line.getOut()::println);
         line.getOut().flush();
         return 0;
@@ -198,7 +199,7 @@ public final class SimulateCommand implements Subcommand {
                 Locale.ROOT,
                 "seed %d at commit %s broke %d rules:%n",
                 seed,
-                Commit.current(),
+                GitCommit.current(),
                 result.rulesBroken());
         for (Violation violation : result.violations()) {
             out.println("  " + violation);
@@ -219,6 +220,6 @@ public final class SimulateCommand implements Subcommand {
                 + (nodes > 0 ? " --nodes " + nodes : "")
                 + (changes > 0 ? " --changes " + changes : "")
                 + (log != LogProtocol.PAXOS ? " --log " + log : "")
-                + (fault != Fault.NONE ? " --fault " + fault : "");
+                + (fault != PlantedFault.NONE ? " --fault " + fault : "");
     }
 }

@@ -28,7 +28,7 @@ class ChartTest {
                 Axis.linear("requests a second"),
                 Axis.logarithmic("ms"),
                 series,
-                List.of(new Mark(4, "overload")));
+                List.of(new AxisMarker(4, "overload")));
     }
 
     @Test
@@ -96,7 +96,7 @@ class ChartTest {
 
     @Test
     void aSpreadHasAWhisker() {
-        Series series = new Series("p99", List.of(new Point(1, new Reading(5, 4, 7))));
+        Series series = new Series("p99", List.of(new Point(1, new MeasuredValue(5, 4, 7))));
 
         assertThat(lines(List.of(series)).svg()).contains("class=\"whisker\"");
     }
@@ -111,7 +111,12 @@ class ChartTest {
 
     @Test
     void aBarIsAsLongAsItsValueSays() throws Exception {
-        BarChart chart = bars(List.of(new Bars("reads", List.of(Reading.of(100), Reading.of(50)))));
+        BarChart chart =
+                bars(
+                        List.of(
+                                new BarSeries(
+                                        "reads",
+                                        List.of(MeasuredValue.of(100), MeasuredValue.of(50)))));
 
         Document document = document(chart);
         var rectangles = document.getElementsByTagName("rect");
@@ -132,15 +137,16 @@ class ChartTest {
 
     @Test
     void aBarThatWasNotMeasuredIsADash() {
-        Bars reads = new Bars("reads", List.of(Reading.of(Double.NaN), Reading.of(50)));
+        BarSeries reads =
+                new BarSeries("reads", List.of(MeasuredValue.of(Double.NaN), MeasuredValue.of(50)));
 
         assertThat(bars(List.of(reads)).svg()).contains(">–</text>");
     }
 
     @Test
     void eachGroupHasItsBarAndThereAreOnlySoManyColours() {
-        Bars full = new Bars("reads", List.of(Reading.of(1), Reading.of(2)));
-        Bars tooFew = new Bars("writes", List.of(Reading.of(1)));
+        BarSeries full = new BarSeries("reads", List.of(MeasuredValue.of(1), MeasuredValue.of(2)));
+        BarSeries tooFew = new BarSeries("writes", List.of(MeasuredValue.of(1)));
 
         assertThat(bars(Collections.nCopies(BarChart.MAX_BARS, full)).svg()).contains("c7");
         assertThatThrownBy(() -> bars(List.of(tooFew)))
@@ -149,7 +155,7 @@ class ChartTest {
                 .hasMessageContaining("at most 8");
     }
 
-    private static BarChart bars(List<Bars> bars) {
+    private static BarChart bars(List<BarSeries> bars) {
         return new BarChart(
                 "throughput",
                 "operations a second",

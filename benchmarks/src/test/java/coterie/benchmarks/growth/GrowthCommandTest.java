@@ -30,7 +30,7 @@ class GrowthCommandTest {
                         "--output=" + directory);
         assertThat(status).as(command.err()).isZero();
         List<String> lines = Files.readAllLines(directory.resolve("growth.csv"));
-        assertThat(lines).hasSize(1 + 2 * Request.values().length);
+        assertThat(lines).hasSize(1 + 2 * GrowthRequest.values().length);
         assertThat(figure(lines, "siblings,1", "bytes_read")).isEqualTo(100);
         // An object document: as many values, in base64, with what is said of each.
         double three = figure(lines, "siblings,3", "bytes_read");

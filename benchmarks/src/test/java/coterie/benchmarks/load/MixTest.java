@@ -17,7 +17,7 @@ class MixTest {
         SplittableRandom random = new SplittableRandom(3);
         int reads = 0;
         for (int i = 0; i < DRAWS; i++) {
-            reads += mix.draw(random) == Operation.Kind.READ ? 1 : 0;
+            reads += mix.draw(random) == ClientOperation.Kind.READ ? 1 : 0;
         }
         assertThat((double) reads / DRAWS).isCloseTo(share, within(0.01));
     }
@@ -26,7 +26,7 @@ class MixTest {
     void aMixThatOnlyReadsNeverWrites() {
         SplittableRandom random = new SplittableRandom(5);
         for (int i = 0; i < DRAWS; i++) {
-            assertThat(Mix.C.draw(random)).isEqualTo(Operation.Kind.READ);
+            assertThat(Mix.C.draw(random)).isEqualTo(ClientOperation.Kind.READ);
         }
     }
 
@@ -36,9 +36,9 @@ class MixTest {
                 new MixedWorkload(
                         Mix.M, _ -> 3, new Contexts(4, 1).shared(), new SplittableRandom(1));
 
-        assertThat(client.next()).isEqualTo(Operation.read(3));
-        client.answered(Operation.read(3), new Answer(300, 1, "seen", null));
-        assertThat(client.next()).isEqualTo(Operation.write(3, "seen"));
-        assertThat(client.next()).isEqualTo(Operation.read(3));
+        assertThat(client.next()).isEqualTo(ClientOperation.read(3));
+        client.answered(ClientOperation.read(3), new ServerResponse(300, 1, "seen", null));
+        assertThat(client.next()).isEqualTo(ClientOperation.write(3, "seen"));
+        assertThat(client.next()).isEqualTo(ClientOperation.read(3));
     }
 }

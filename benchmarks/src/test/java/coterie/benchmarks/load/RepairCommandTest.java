@@ -3,7 +3,7 @@ package coterie.benchmarks.load;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import coterie.benchmarks.charts.Reading;
+import coterie.benchmarks.charts.MeasuredValue;
 import coterie.benchmarks.harness.CommandRunner;
 import coterie.benchmarks.harness.Ports;
 import java.io.IOException;
@@ -78,8 +78,8 @@ class RepairCommandTest {
 
     @Test
     void aRunIsHeldAgainstTheMeanOfTheQuietOnesAroundIt() {
-        Disturbed disturbed =
-                new Disturbed(
+        RepairImpact disturbed =
+                new RepairImpact(
                         List.of(
                                 of(RepairWork.QUIET, 10),
                                 of(RepairWork.REFILL, 30),
@@ -88,17 +88,17 @@ class RepairCommandTest {
                                 of(RepairWork.QUIET, 10),
                                 of(RepairWork.REFILL, 45),
                                 of(RepairWork.QUIET, 20)));
-        Reading ratio = disturbed.ratio(RepairWork.REFILL, RunResult::serverMicros);
-        assertThat(ratio).isEqualTo(new Reading(2, 2, 3));
-        Reading noise = disturbed.ratio(RepairWork.QUIET, RunResult::serverMicros);
+        MeasuredValue ratio = disturbed.ratio(RepairWork.REFILL, RunResult::serverMicros);
+        assertThat(ratio).isEqualTo(new MeasuredValue(2, 2, 3));
+        MeasuredValue noise = disturbed.ratio(RepairWork.QUIET, RunResult::serverMicros);
         assertThat(noise.value()).isCloseTo(2, within(1e-9));
         assertThat(noise.low()).isCloseTo(0.5, within(1e-9));
     }
 
-    private static Disturbed.Run of(RepairWork work, double micros) {
-        return new Disturbed.Run(
+    private static RepairImpact.Run of(RepairWork work, double micros) {
+        return new RepairImpact.Run(
                 work,
-                new RunResult(work.toString(), 1, 1, new Tally(true), micros, Double.NaN),
-                new Conductor.Seen(0, 0, 0));
+                new RunResult(work.toString(), 1, 1, new OperationStats(true), micros, Double.NaN),
+                new RepairDriver.Seen(0, 0, 0));
     }
 }

@@ -43,7 +43,7 @@ class ResponseParserTest {
     @Test
     void aResponseMayArriveSplitAnywhere() throws MalformedResponse {
         for (String response : new String[] {VALUE, WRITTEN, CHUNKED, PROBLEM, INTERIM}) {
-            Answer whole = parse(response, response.length(), response.length());
+            ServerResponse whole = parse(response, response.length(), response.length());
             for (int first = 0; first <= response.length(); first++) {
                 for (int second = first; second <= response.length(); second += 3) {
                     assertThat(parse(response, first, second)).isEqualTo(whole);
@@ -54,19 +54,19 @@ class ResponseParserTest {
 
     @Test
     void aValueHasItsLengthAndContext() throws MalformedResponse {
-        assertThat(parse(VALUE)).isEqualTo(new Answer(200, 5, "AbC_-9=", null));
+        assertThat(parse(VALUE)).isEqualTo(new ServerResponse(200, 5, "AbC_-9=", null));
         assertThat(parser.closes()).isFalse();
     }
 
     @Test
     void aWriteIsAnsweredWithoutABody() throws MalformedResponse {
-        assertThat(parse(WRITTEN)).isEqualTo(new Answer(204, 0, "xyz", null));
-        assertThat(parse(INTERIM)).isEqualTo(new Answer(204, 0, "xyz", null));
+        assertThat(parse(WRITTEN)).isEqualTo(new ServerResponse(204, 0, "xyz", null));
+        assertThat(parse(INTERIM)).isEqualTo(new ServerResponse(204, 0, "xyz", null));
     }
 
     @Test
     void chunksAreCountedTogether() throws MalformedResponse {
-        assertThat(parse(CHUNKED)).isEqualTo(new Answer(200, 31, null, null));
+        assertThat(parse(CHUNKED)).isEqualTo(new ServerResponse(200, 31, null, null));
     }
 
     @Test
@@ -91,7 +91,7 @@ class ResponseParserTest {
     @Test
     void aConnectionServesOneResponseAfterAnother() throws MalformedResponse {
         parse(PROBLEM);
-        assertThat(parse(WRITTEN)).isEqualTo(new Answer(204, 0, "xyz", null));
+        assertThat(parse(WRITTEN)).isEqualTo(new ServerResponse(204, 0, "xyz", null));
         assertThat(parser.closes()).isFalse();
     }
 
@@ -116,11 +116,11 @@ class ResponseParserTest {
                 .isInstanceOf(MalformedResponse.class);
     }
 
-    private Answer parse(String response) throws MalformedResponse {
+    private ServerResponse parse(String response) throws MalformedResponse {
         return parse(response, response.length() / 2, response.length());
     }
 
-    private Answer parse(String response, int first, int second) throws MalformedResponse {
+    private ServerResponse parse(String response, int first, int second) throws MalformedResponse {
         byte[] bytes = bytes(response);
         parser.reset();
         assertThat(parser.feed(bytes, 0, first)).isEqualTo(first);

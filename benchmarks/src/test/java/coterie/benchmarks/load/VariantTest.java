@@ -21,7 +21,7 @@ class VariantTest {
                 BASE.compared(
                         List.of("w=1", "w=3,r=1,mix=W,clients=8,rate=100,distribution=uniform"));
         assertThat(variants).extracting(Variant::name).first().isEqualTo("w=1");
-        assertThat(variants.getFirst().quorums().headers(Operation.Kind.WRITE))
+        assertThat(variants.getFirst().quorums().headers(ClientOperation.Kind.WRITE))
                 .isEqualTo("Coterie-W: 1\r\n");
         assertThat(variants.getFirst().mix()).isEqualTo(Mix.A);
         Quorums both = Quorums.DEFAULTS.with(Quorums.Setting.w, "3").with(Quorums.Setting.r, "1");
@@ -43,9 +43,9 @@ class VariantTest {
                         .with(Quorums.Setting.n, "3")
                         .with(Quorums.Setting.r, "2")
                         .with(Quorums.Setting.w, "all");
-        assertThat(quorums.headers(Operation.Kind.READ))
+        assertThat(quorums.headers(ClientOperation.Kind.READ))
                 .isEqualTo("Coterie-N: 3\r\nCoterie-R: 2\r\n");
-        assertThat(quorums.headers(Operation.Kind.WRITE))
+        assertThat(quorums.headers(ClientOperation.Kind.WRITE))
                 .isEqualTo("Coterie-N: 3\r\nCoterie-W: all\r\n");
     }
 

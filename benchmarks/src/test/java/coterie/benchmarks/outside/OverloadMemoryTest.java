@@ -3,13 +3,13 @@ package coterie.benchmarks.outside;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.benchmarks.harness.Progress;
+import coterie.benchmarks.harness.ProgressPrinter;
 import coterie.benchmarks.load.KeyDistribution;
 import coterie.benchmarks.load.Mix;
+import coterie.benchmarks.load.OperationStats;
 import coterie.benchmarks.load.ProcessCluster;
 import coterie.benchmarks.load.QuickLauncher;
 import coterie.benchmarks.load.RateProfile;
-import coterie.benchmarks.load.Tally;
 import coterie.benchmarks.load.Variant;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -39,21 +39,21 @@ class OverloadMemoryTest {
 
     @Test
     void memoryStaysFlatAndRequestsAreStillServed() throws Exception {
-        Ground ground =
-                new Ground(
+        Testbed ground =
+                new Testbed(
                         QuickLauncher.words(),
-                        Scale.FULL,
+                        ExperimentSize.FULL,
                         KeyDistribution.Name.uniform,
                         1,
-                        new Progress(new PrintWriter(Writer.nullWriter())));
+                        new ProgressPrinter(new PrintWriter(Writer.nullWriter())));
         try (ProcessCluster cluster = ground.startNodes();
                 ScheduledExecutorService sampler = Executors.newSingleThreadScheduledExecutor()) {
-            Ground.Case load =
+            Testbed.Case load =
                     ground.load(
                                     cluster.subject(),
                                     "b",
                                     KEYS,
-                                    Ground.VALUE_BYTES,
+                                    Testbed.VALUE_BYTES,
                                     ground.closed("peak", Mix.A, 2, 2))
                             .loaded();
             // Warm nodes bear three times the peak of cold ones, which would be no overload.
@@ -70,7 +70,7 @@ class OverloadMemoryTest {
             }
             Variant crowd =
                     new Variant(
-                            "crowd", Mix.A, ground.distribution(), 4_096, 0, Ground.quorums(2, 2));
+                            "crowd", Mix.A, ground.distribution(), 4_096, 0, Testbed.quorums(2, 2));
             RateProfile threefold =
                     new RateProfile(
                             List.of(
@@ -78,7 +78,7 @@ class OverloadMemoryTest {
                                             BETWEEN_SAMPLES.multipliedBy(SAMPLES + 1), 3 * peak)),
                             Duration.ofMillis(100));
 
-            List<Tally> tallies =
+            List<OperationStats> tallies =
                     load.bench().follow(load.with(crowd).trial(), threefold, BETWEEN_SAMPLES);
 
             List<Long> heaps = new ArrayList<>();

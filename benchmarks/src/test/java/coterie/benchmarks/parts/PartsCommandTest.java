@@ -67,16 +67,17 @@ class PartsCommandTest {
 
     @Test
     void figuresAreMediansWithTheirSpread() {
-        Part part = new Part("KeyHash.hash", new TreeMap<>(Map.of("keyBytes", "8")));
+        ComponentCase part =
+                new ComponentCase("KeyHash.hash", new TreeMap<>(Map.of("keyBytes", "8")));
         PartsTable table =
                 new PartsTable(
                         Map.of(
                                 part,
                                 new Runs<>(
                                         List.of(
-                                                new Part.Figure(2500, 16),
-                                                new Part.Figure(2000, 16),
-                                                new Part.Figure(2100, 24)))));
+                                                new ComponentCase.Figure(2500, 16),
+                                                new ComponentCase.Figure(2000, 16),
+                                                new ComponentCase.Figure(2100, 24)))));
         table.markdown(new PrintWriter(out));
         table.csv(new PrintWriter(out));
         assertThat(out.toString())

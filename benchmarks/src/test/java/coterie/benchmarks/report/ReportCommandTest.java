@@ -48,7 +48,7 @@ class ReportCommandTest {
     @ValueSource(booleans = {false, true})
     void everyPartsCommandIsOneThatTheCommandLineKnows(boolean isShort) {
         CommandLine bench = new CommandLine(new BenchCommand());
-        for (Chapter chapter : Chapter.all(isShort)) {
+        for (ReportEntry chapter : ReportEntry.all(isShort)) {
             List<String> words = chapter.command("docs/benchmarks");
             assertThat(
                             bench.parseArgs(words.subList(1, words.size()).toArray(String[]::new))

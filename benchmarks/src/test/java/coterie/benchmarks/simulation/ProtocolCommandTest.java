@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.Main;
-import coterie.consensus.simulation.Script;
+import coterie.consensus.simulation.ProtocolDemo;
 import coterie.ring.golden.Golden;
 import java.io.IOException;
 import java.io.InputStream;
@@ -85,8 +85,8 @@ class ProtocolCommandTest {
     void theConsoleHasThePlaysThatTheCommandWrites() throws IOException {
         ObjectMapper json = new ObjectMapper();
         List<String> plays = new ArrayList<>();
-        for (Map<String, Script> scenarios : ProtocolCommand.scripts().values()) {
-            for (Script script : scenarios.values()) {
+        for (Map<String, ProtocolDemo> scenarios : ProtocolCommand.scripts().values()) {
+            for (ProtocolDemo script : scenarios.values()) {
                 ObjectNode play =
                         json.createObjectNode()
                                 .put("protocol", script.protocol())

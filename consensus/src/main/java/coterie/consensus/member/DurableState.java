@@ -28,7 +28,7 @@ public record DurableState(
         long incarnation,
         boolean enrolled,
         SortedMap<NodeId, Long> notes,
-        Votes votes,
+        VoterState votes,
         Snapshot snapshot,
         SortedMap<LogSlot, Entry> entries)
         implements LogState {
@@ -59,7 +59,12 @@ public record DurableState(
      */
     public static DurableState fresh(Snapshot snapshot, long incarnation) {
         return new DurableState(
-                incarnation, false, new TreeMap<>(), Votes.None.NONE, snapshot, new TreeMap<>());
+                incarnation,
+                false,
+                new TreeMap<>(),
+                VoterState.None.NONE,
+                snapshot,
+                new TreeMap<>());
     }
 
     /** The first slot that has not been learned. */
@@ -72,30 +77,30 @@ public record DurableState(
 
     @Override
     public DurableState with(Write write) {
-        return switch ((Persist) write) {
-            case Persist.Began(DurableState state) -> state;
-            case Persist.Voted(Votes cast) ->
+        return switch ((StateWrite) write) {
+            case StateWrite.Began(DurableState state) -> state;
+            case StateWrite.Voted(VoterState cast) ->
                     new DurableState(incarnation, enrolled, notes, cast, snapshot, entries);
-            case Persist.Chosen(LogSlot slot, Entry entry) -> {
+            case StateWrite.Chosen(LogSlot slot, Entry entry) -> {
                 SortedMap<LogSlot, Entry> longer = new TreeMap<>(entries);
                 longer.put(slot, entry);
                 yield holding(snapshot, longer);
             }
-            case Persist.Snapshotted(Snapshot newer, LogSlot keptFrom) ->
+            case StateWrite.Snapshotted(Snapshot newer, LogSlot keptFrom) ->
                     holding(newer, entries.tailMap(keptFrom));
-            case Persist.Noted(NodeId initialMember, long met) -> {
+            case StateWrite.Noted(NodeId initialMember, long met) -> {
                 SortedMap<NodeId, Long> more = new TreeMap<>(notes);
                 more.put(initialMember, met);
                 yield enrolling(enrolled, more);
             }
-            case Persist.Enrolled() -> enrolling(true, notes);
+            case StateWrite.Enrolled() -> enrolling(true, notes);
         };
     }
 
     private DurableState holding(Snapshot newSnapshot, SortedMap<LogSlot, Entry> newEntries) {
         DurableState changed =
                 new DurableState(incarnation, enrolled, notes, votes, newSnapshot, newEntries);
-        return changed.with(new Persist.Voted(votes.from(changed.next())));
+        return changed.with(new StateWrite.Voted(votes.from(changed.next())));
     }
 
     private DurableState enrolling(boolean mayVote, SortedMap<NodeId, Long> newNotes) {

@@ -94,7 +94,7 @@ public final class Enrolment {
     }
 
     /** Asks those that have not answered yet. */
-    void tick(Turn turn) {
+    void tick(EffectsBuilder turn) {
         if (!enrolled && isBootstrapping() && turn.nowNanos() - askAgainNanos >= 0) {
             askAgainNanos = turn.nowNanos() + settings.retryNanos();
             letIn(turn);
@@ -107,7 +107,7 @@ public final class Enrolment {
     }
 
     /** Another founder asks. */
-    void asked(NodeId initialMember, Enrol request, Turn turn) {
+    void asked(NodeId initialMember, Enrol request, EffectsBuilder turn) {
         if (!isBootstrapping() || !log.voters().contains(initialMember)) {
             turn.mark(LogEvent.NOT_A_VOTER);
             return;
@@ -122,7 +122,7 @@ public final class Enrolment {
     }
 
     /** Another founder answers. */
-    void answered(NodeId initialMember, Enrolled answer, Turn turn) {
+    void answered(NodeId initialMember, Enrolled answer, EffectsBuilder turn) {
         if (!isBootstrapping() || !log.voters().contains(initialMember)) {
             turn.mark(LogEvent.STALE_ANSWER);
             return;
@@ -134,20 +134,20 @@ public final class Enrolment {
         }
     }
 
-    private void meet(NodeId initialMember, long incarnation, Turn turn) {
+    private void meet(NodeId initialMember, long incarnation, EffectsBuilder turn) {
         heard.put(initialMember, incarnation);
         Long met = notes.putIfAbsent(initialMember, incarnation);
         if (met == null) {
-            turn.persist(new Persist.Noted(initialMember, incarnation));
+            turn.persist(new StateWrite.Noted(initialMember, incarnation));
         } else if (met != incarnation) {
             turn.mark(LogEvent.ENROLMENT_REFUSED);
         }
     }
 
-    private void letIn(Turn turn) {
+    private void letIn(EffectsBuilder turn) {
         if (!enrolled && known.size() >= needed(log.voters().size())) {
             enrolled = true;
-            turn.persist(new Persist.Enrolled());
+            turn.persist(new StateWrite.Enrolled());
             turn.mark(LogEvent.ENROLLED);
         }
     }

@@ -2,8 +2,8 @@ package coterie.consensus.member;
 
 import coterie.consensus.Entry;
 import coterie.consensus.Generation;
+import coterie.consensus.LogNotification;
 import coterie.consensus.LogSlot;
-import coterie.consensus.Notice;
 import coterie.consensus.Snapshot;
 import coterie.consensus.StateMachine;
 import coterie.consensus.member.MemberMessage.CatchUp;
@@ -35,8 +35,8 @@ public final class Learner {
     private final long incarnation;
     private final Log log;
     private final StateMachine machine;
-    private final Proposals proposals;
-    private final Leadership leadership;
+    private final PendingProposals proposals;
+    private final ElectionTimer leadership;
     private final LogSettings settings;
     private final RandomGenerator random;
 
@@ -50,8 +50,8 @@ public final class Learner {
             DurableState state,
             Log log,
             StateMachine machine,
-            Proposals proposals,
-            Leadership leadership,
+            PendingProposals proposals,
+            ElectionTimer leadership,
             LogSettings settings,
             RandomGenerator random) {
         this.self = self;
@@ -77,8 +77,8 @@ public final class Learner {
         state.entries().tailMap(covered.next()).values().forEach(this::append);
     }
 
-    private Notice.Learned append(Entry entry) {
-        Notice.Learned learned = log.append(entry);
+    private LogNotification.Learned append(Entry entry) {
+        LogNotification.Learned learned = log.append(entry);
         if (learned.effective() && entry instanceof Entry.Command command) {
             machine.apply(learned.slot(), command.bytes());
         }
@@ -86,9 +86,9 @@ public final class Learner {
     }
 
     /** This was chosen in the next slot. */
-    public void learn(Entry entry, Turn turn) {
-        Notice.Learned learned = append(entry);
-        turn.persist(new Persist.Chosen(learned.slot(), entry));
+    public void learn(Entry entry, EffectsBuilder turn) {
+        LogNotification.Learned learned = append(entry);
+        turn.persist(new StateWrite.Chosen(learned.slot(), entry));
         turn.tell(learned);
         if (!learned.effective()) {
             turn.mark(LogEvent.ENTRY_VOID);
@@ -97,7 +97,7 @@ public final class Learner {
             Snapshot snapshot = log.snapshot(learned.slot(), machine.snapshot());
             LogSlot keptFrom = learned.slot().plus(1L - settings.keptEntries());
             log.truncate(snapshot, keptFrom);
-            turn.persist(new Persist.Snapshotted(snapshot, keptFrom));
+            turn.persist(new StateWrite.Snapshotted(snapshot, keptFrom));
             turn.mark(LogEvent.LOG_TRUNCATED);
         }
         proposals.learned(learned, turn);
@@ -117,14 +117,14 @@ public final class Learner {
      * Tells the members that do not vote that this node leads now. Voters hear its heartbeats;
      * others would go on asking its predecessor for their leases until these have run out.
      */
-    public void announceLead(Turn turn) {
+    public void announceLead(EffectsBuilder turn) {
         SortedSet<NodeId> others = audience();
         others.removeAll(log.voters().nodes());
         turn.send(others, new Entries(generation, log.next(), List.of(), log.next(), self));
     }
 
     /** The one who got it chosen says so. */
-    public void chosen(NodeId proposer, LogSlot slot, Entry entry, Turn turn) {
+    public void chosen(NodeId proposer, LogSlot slot, Entry entry, EffectsBuilder turn) {
         if (log.next().isBefore(slot)) {
             catchUp(proposer, turn);
         } else if (slot.isBefore(log.next())) {
@@ -138,7 +138,7 @@ public final class Learner {
     }
 
     /** This was chosen in that slot, which may have been learned from another member already. */
-    public void learnAt(LogSlot slot, Entry entry, Turn turn) {
+    public void learnAt(LogSlot slot, Entry entry, EffectsBuilder turn) {
         if (slot.isBefore(log.next())) {
             mustAgree(slot, entry);
         } else if (slot.equals(log.next())) {
@@ -163,7 +163,7 @@ public final class Learner {
     }
 
     /** Asks somebody for what it has missed, unless an answer is being waited for. */
-    public void catchUp(NodeId peer, Turn turn) {
+    public void catchUp(NodeId peer, EffectsBuilder turn) {
         if (contacts.size() >= MAX_CONTACTS && !contacts.contains(peer)) {
             contacts.removeFirst();
         }
@@ -181,7 +181,7 @@ public final class Learner {
     }
 
     /** Answers one who is behind, or may be. */
-    public void teach(NodeId peer, LogSlot from, @Nullable NodeId leader, Turn turn) {
+    public void teach(NodeId peer, LogSlot from, @Nullable NodeId leader, EffectsBuilder turn) {
         if (log.next().isBefore(from)) {
             catchUp(peer, turn);
         }
@@ -195,7 +195,7 @@ public final class Learner {
     }
 
     /** Somebody tells what it has missed. */
-    void entries(NodeId peer, Entries message, Turn turn) {
+    void entries(NodeId peer, Entries message, EffectsBuilder turn) {
         boolean expected = peer.equals(asked);
         if (!expected && !audience().contains(peer)) {
             turn.mark(LogEvent.NOT_A_VOTER);
@@ -222,7 +222,7 @@ public final class Learner {
     }
 
     /** Somebody tells all that came before the entries that it has kept. */
-    void install(NodeId peer, Install message, Turn turn) {
+    void install(NodeId peer, Install message, EffectsBuilder turn) {
         if (!peer.equals(asked) && !audience().contains(peer)) {
             turn.mark(LogEvent.NOT_A_VOTER);
             return;
@@ -236,13 +236,13 @@ public final class Learner {
     /**
      * Takes a snapshot if it tells of more than this node has learned, and returns whether it does.
      */
-    public boolean leapTo(Snapshot snapshot, Turn turn) {
+    public boolean leapTo(Snapshot snapshot, EffectsBuilder turn) {
         boolean isAhead = !snapshot.slot().isBefore(log.next());
         if (isAhead) {
             log.install(snapshot);
             machine.restore(snapshot.state());
-            turn.persist(new Persist.Snapshotted(snapshot, log.next()));
-            turn.tell(new Notice.Installed(generation, snapshot.slot()));
+            turn.persist(new StateWrite.Snapshotted(snapshot, log.next()));
+            turn.tell(new LogNotification.Installed(generation, snapshot.slot()));
             turn.mark(LogEvent.CAUGHT_UP_BY_SNAPSHOT);
             proposals.installed(turn);
         }
@@ -250,7 +250,7 @@ public final class Learner {
     }
 
     /** Asks somebody, the leader every other time, if nothing was heard for long. */
-    void tick(@Nullable NodeId leader, Turn turn) {
+    void tick(@Nullable NodeId leader, EffectsBuilder turn) {
         if (turn.nowNanos() - pollNanos < 0) {
             return;
         }

@@ -2,8 +2,8 @@ package coterie.consensus.member;
 
 import coterie.consensus.Bytes;
 import coterie.consensus.Entry;
+import coterie.consensus.LogNotification;
 import coterie.consensus.LogSlot;
-import coterie.consensus.Notice;
 import coterie.consensus.ProposalId;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
@@ -53,7 +53,7 @@ public final class Log {
     }
 
     /** What was chosen in the next slot. */
-    public Notice.Learned append(Entry entry) {
+    public LogNotification.Learned append(Entry entry) {
         LogSlot slot = next;
         boolean effective = isEffective(entry);
         entries.put(slot, entry);
@@ -65,7 +65,7 @@ public final class Log {
             voters = change.after();
             votersSince = next;
         }
-        return new Notice.Learned(slot, entry, effective);
+        return new LogNotification.Learned(slot, entry, effective);
     }
 
     /** Whether it would have an effect in the next slot. */

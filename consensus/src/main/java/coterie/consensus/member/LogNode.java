@@ -4,8 +4,8 @@ import coterie.consensus.Effects;
 import coterie.consensus.Entry;
 import coterie.consensus.Generation;
 import coterie.consensus.LogMessage;
+import coterie.consensus.LogNotification;
 import coterie.consensus.LogSlot;
-import coterie.consensus.Notice;
 import coterie.consensus.ProposalId;
 import coterie.consensus.ReplicatedLog;
 import coterie.consensus.Snapshot;
@@ -64,12 +64,12 @@ public final class LogNode implements ReplicatedLog {
 
     @Override
     public Effects receive(NodeId from, LogMessage message, long nowNanos) {
-        Turn turn = new Turn(nowNanos);
+        EffectsBuilder turn = new EffectsBuilder(nowNanos);
         receive(from, message, turn);
         return effects(turn);
     }
 
-    private void receive(NodeId from, LogMessage message, Turn turn) {
+    private void receive(NodeId from, LogMessage message, EffectsBuilder turn) {
         int order = message.generation().compareTo(generation());
         if (order == 0 && !isJoining()) {
             participant.receive(from, message, turn);
@@ -86,7 +86,7 @@ public final class LogNode implements ReplicatedLog {
     }
 
     /** The cluster lives on without this node: it asks for what the cluster says now. */
-    private void heardNewer(NodeId from, LogMessage message, Turn turn) {
+    private void heardNewer(NodeId from, LogMessage message, EffectsBuilder turn) {
         if (message instanceof Install install && participant.learner().hasAsked(from)) {
             follow(from, install, turn);
         } else {
@@ -94,7 +94,7 @@ public final class LogNode implements ReplicatedLog {
         }
     }
 
-    private void heardOlder(NodeId from, LogMessage message, Turn turn) {
+    private void heardOlder(NodeId from, LogMessage message, EffectsBuilder turn) {
         LogMessage answer =
                 message instanceof CatchUp
                         ? new Install(participant.log().snapshot())
@@ -103,7 +103,7 @@ public final class LogNode implements ReplicatedLog {
     }
 
     /** What its acceptor promised in the old generation means nothing in the new one. */
-    private void follow(NodeId from, Install install, Turn turn) {
+    private void follow(NodeId from, Install install, EffectsBuilder turn) {
         if (!isJoining()) {
             turn.mark(LogEvent.GENERATION_ADOPTED);
             incarnation = DurableState.newIncarnation(random);
@@ -112,19 +112,19 @@ public final class LogNode implements ReplicatedLog {
         participant.learner().catchUp(from, turn);
     }
 
-    private void restart(Snapshot known, Turn turn) {
+    private void restart(Snapshot known, EffectsBuilder turn) {
         DurableState state = DurableState.fresh(known, incarnation);
         participant.proposals().giveUp(turn);
         participant =
                 new Participant(protocol, self, state, machine, settings, random, turn.nowNanos());
-        turn.persist(new Persist.Began(state));
-        turn.tell(new Notice.Installed(known.generation(), known.slot()));
+        turn.persist(new StateWrite.Began(state));
+        turn.tell(new LogNotification.Installed(known.generation(), known.slot()));
     }
 
     @Override
     public Effects forgot(long nowNanos) {
         isForgetful = true;
-        return effects(new Turn(nowNanos));
+        return effects(new EffectsBuilder(nowNanos));
     }
 
     /**
@@ -132,7 +132,7 @@ public final class LogNode implements ReplicatedLog {
      * only one has nobody who could admit another, and has promised nothing to anybody else. But
      * what it knows may be from before the others became voters.
      */
-    private Effects effects(Turn turn) {
+    private Effects effects(EffectsBuilder turn) {
         if (isForgetful && voters().size() > 1) {
             isForgetful = false;
             incarnation = DurableState.newIncarnation(random);
@@ -153,7 +153,7 @@ public final class LogNode implements ReplicatedLog {
 
     @Override
     public Effects tick(long nowNanos) {
-        Turn turn = new Turn(nowNanos);
+        EffectsBuilder turn = new EffectsBuilder(nowNanos);
         if (isJoining()) {
             participant.proposals().tick(turn);
             participant.learner().tick(null, turn);
@@ -170,21 +170,21 @@ public final class LogNode implements ReplicatedLog {
 
     @Override
     public Effects propose(Entry entry, long timeoutNanos, long nowNanos) {
-        Turn turn = new Turn(nowNanos);
+        EffectsBuilder turn = new EffectsBuilder(nowNanos);
         participant.propose(entry, nowNanos + timeoutNanos, turn);
         return effects(turn);
     }
 
     @Override
     public Effects confirm(long nowNanos) {
-        Turn turn = new Turn(nowNanos);
+        EffectsBuilder turn = new EffectsBuilder(nowNanos);
         voter().confirm(turn);
         return effects(turn);
     }
 
     @Override
     public Effects catchUp(NodeId peer, long nowNanos) {
-        Turn turn = new Turn(nowNanos);
+        EffectsBuilder turn = new EffectsBuilder(nowNanos);
         participant.learner().catchUp(peer, turn);
         return effects(turn);
     }

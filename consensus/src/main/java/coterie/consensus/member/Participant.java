@@ -36,10 +36,10 @@ final class Participant {
     private final LogSettings settings;
     private final RandomGenerator random;
     private final Log log = new Log();
-    private final Proposals proposals;
-    private final Leadership leadership;
+    private final PendingProposals proposals;
+    private final ElectionTimer leadership;
     private final Learner learner;
-    private final Seat seat;
+    private final VoterContext seat;
     private final Enrolment enrolment;
     private final Voter voter;
     private final SortedMap<NodeId, Long> incarnations = new TreeMap<>();
@@ -58,13 +58,13 @@ final class Participant {
         this.settings = settings;
         this.random = random;
         this.forwardNanos = nowNanos;
-        proposals = new Proposals(log, settings.pendingProposals());
-        leadership = new Leadership(settings, random, nowNanos);
+        proposals = new PendingProposals(log, settings.pendingProposals());
+        leadership = new ElectionTimer(settings, random, nowNanos);
         learner = new Learner(self, state, log, machine, proposals, leadership, settings, random);
 
         enrolment = new Enrolment(self, state, log, settings, nowNanos);
         seat =
-                new Seat(
+                new VoterContext(
                         self,
                         state.generation(),
                         state.incarnation(),
@@ -98,7 +98,7 @@ final class Participant {
         return learner;
     }
 
-    Proposals proposals() {
+    PendingProposals proposals() {
         return proposals;
     }
 
@@ -118,7 +118,7 @@ final class Participant {
                 : incarnations.getOrDefault(member, log.voters().incarnationOf(member));
     }
 
-    void tick(Turn turn) {
+    void tick(EffectsBuilder turn) {
         proposals.tick(turn);
         enrolment.tick(turn);
         voter.tick(turn);
@@ -141,7 +141,7 @@ final class Participant {
     }
 
     /** One of this node's own. */
-    void propose(Entry entry, long deadlineNanos, Turn turn) {
+    void propose(Entry entry, long deadlineNanos, EffectsBuilder turn) {
         proposals.add(entry, deadlineNanos, turn);
         forward(turn);
         voter.resume(turn);
@@ -151,7 +151,7 @@ final class Participant {
      * Sends what this node wants to see proposed to the one that leads; where none is known, a
      * voter waits until it has had time to lead itself, and others ask any voter.
      */
-    private void forward(Turn turn) {
+    private void forward(EffectsBuilder turn) {
         forwardNanos = turn.nowNanos();
         NodeId leader = leader(turn.nowNanos());
         List<NodeId> voters = log.voters().without(self).nodes();
@@ -166,7 +166,7 @@ final class Participant {
         }
     }
 
-    void receive(NodeId from, LogMessage message, Turn turn) {
+    void receive(NodeId from, LogMessage message, EffectsBuilder turn) {
         if (message instanceof MemberMessage ofAll) {
             take(from, ofAll, turn);
         } else {
@@ -175,7 +175,7 @@ final class Participant {
         voter.resume(turn);
     }
 
-    private void take(NodeId from, MemberMessage message, Turn turn) {
+    private void take(NodeId from, MemberMessage message, EffectsBuilder turn) {
         switch (message) {
             case Propose propose -> proposed(from, propose.entry(), turn);
             case CatchUp catchUp -> {
@@ -203,7 +203,7 @@ final class Participant {
         }
     }
 
-    private void proposed(NodeId from, Entry entry, Turn turn) {
+    private void proposed(NodeId from, Entry entry, EffectsBuilder turn) {
         SortedSet<NodeId> members = learner.audience();
         if (!entry.id().proposer().equals(from)) {
             turn.mark(LogEvent.FORGED_PROPOSAL);

@@ -11,20 +11,20 @@ public interface Voter {
     /** A factory that creates a member's voter from its durable state. */
     @FunctionalInterface
     interface Protocol {
-        Voter open(Seat seat, DurableState found);
+        Voter open(VoterContext seat, DurableState found);
     }
 
     /** Time has passed. */
-    void tick(Turn turn);
+    void tick(EffectsBuilder turn);
 
     /** Takes a message of its own protocol and generation. */
-    void receive(NodeId from, LogMessage message, Turn turn);
+    void receive(NodeId from, LogMessage message, EffectsBuilder turn);
 
     /** Goes on after each input, which may have changed the log or the proposals. */
-    void resume(Turn turn);
+    void resume(EffectsBuilder turn);
 
     /** See {@link coterie.consensus.ReplicatedLog#confirm}. */
-    void confirm(Turn turn);
+    void confirm(EffectsBuilder turn);
 
     /** As far as it knows. */
     boolean isLeading();

@@ -2,10 +2,10 @@ package coterie.consensus.paxos;
 
 import coterie.consensus.Generation;
 import coterie.consensus.member.DurableState;
+import coterie.consensus.member.EffectsBuilder;
 import coterie.consensus.member.Log;
 import coterie.consensus.member.LogEvent;
-import coterie.consensus.member.Persist;
-import coterie.consensus.member.Turn;
+import coterie.consensus.member.StateWrite;
 import coterie.consensus.paxos.PaxosMessage.Accept;
 import coterie.consensus.paxos.PaxosMessage.Accepted;
 import coterie.consensus.paxos.PaxosMessage.Confirm;
@@ -67,7 +67,7 @@ final class Acceptor {
     }
 
     /** Phase 1. */
-    void prepare(NodeId proposer, Prepare request, Turn turn) {
+    void prepare(NodeId proposer, Prepare request, EffectsBuilder turn) {
         if (allows(request.ballot(), proposer, turn)) {
             promise(request.ballot(), turn);
             turn.send(
@@ -77,10 +77,10 @@ final class Acceptor {
     }
 
     /** Promises; its own node's proposer has it do so before it uses a ballot of its own. */
-    void promise(Ballot ballot, Turn turn) {
+    void promise(Ballot ballot, EffectsBuilder turn) {
         if (promised.isBelow(ballot)) {
             promised = ballot;
-            turn.persist(new Persist.Voted(new AcceptorState(ballot, accepted())));
+            turn.persist(new StateWrite.Voted(new AcceptorState(ballot, accepted())));
         }
     }
 
@@ -89,7 +89,7 @@ final class Acceptor {
      *
      * @throws IllegalStateException where a ballot is used for two entries: the proposer is broken
      */
-    void accept(NodeId proposer, Accept request, Turn turn) {
+    void accept(NodeId proposer, Accept request, EffectsBuilder turn) {
         if (allows(request.ballot(), proposer, turn)) {
             Vote vote = new Vote(log.next(), request.ballot(), request.entry());
             Vote before = accepted();
@@ -100,14 +100,14 @@ final class Acceptor {
             if (!vote.equals(before)) {
                 promised = vote.ballot();
                 accepted = vote;
-                turn.persist(new Persist.Voted(new AcceptorState(promised, vote)));
+                turn.persist(new StateWrite.Voted(new AcceptorState(promised, vote)));
             }
             turn.send(proposer, new Accepted(generation, vote.slot(), promised, incarnation));
         }
     }
 
     /** Says that it has promised nothing higher. */
-    void confirm(NodeId proposer, Confirm request, Turn turn) {
+    void confirm(NodeId proposer, Confirm request, EffectsBuilder turn) {
         if (allows(request.ballot(), proposer, turn)) {
             turn.send(
                     proposer,
@@ -120,7 +120,7 @@ final class Acceptor {
         }
     }
 
-    private boolean allows(Ballot ballot, NodeId proposer, Turn turn) {
+    private boolean allows(Ballot ballot, NodeId proposer, EffectsBuilder turn) {
         boolean allowed = !ballot.isBelow(promised);
         if (!allowed) {
             turn.mark(LogEvent.BALLOT_REFUSED);

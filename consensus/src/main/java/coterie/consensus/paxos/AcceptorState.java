@@ -2,7 +2,7 @@ package coterie.consensus.paxos;
 
 import coterie.consensus.LogSlot;
 import coterie.consensus.member.DurableState;
-import coterie.consensus.member.Votes;
+import coterie.consensus.member.VoterState;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,20 +11,20 @@ import org.jspecify.annotations.Nullable;
  * @param promised the highest ballot that was promised
  * @param accepted the vote in the first slot not yet learned, or null
  */
-public record AcceptorState(Ballot promised, @Nullable Vote accepted) implements Votes {
+public record AcceptorState(Ballot promised, @Nullable Vote accepted) implements VoterState {
     private static final AcceptorState FRESH = new AcceptorState(Ballot.NONE, null);
 
     public static AcceptorState of(DurableState state) {
-        return state.votes() instanceof Votes.None ? FRESH : (AcceptorState) state.votes();
+        return state.votes() instanceof VoterState.None ? FRESH : (AcceptorState) state.votes();
     }
 
     /** The same, but that equal states are equal objects. */
-    public Votes asVotes() {
-        return equals(FRESH) ? Votes.None.NONE : this;
+    public VoterState asVotes() {
+        return equals(FRESH) ? VoterState.None.NONE : this;
     }
 
     @Override
-    public Votes from(LogSlot next) {
+    public VoterState from(LogSlot next) {
         return accepted != null && accepted.slot().isBefore(next)
                 ? new AcceptorState(promised, null)
                 : this;

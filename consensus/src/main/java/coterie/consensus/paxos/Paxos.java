@@ -2,21 +2,21 @@ package coterie.consensus.paxos;
 
 import coterie.consensus.LogMessage;
 import coterie.consensus.member.DurableState;
+import coterie.consensus.member.EffectsBuilder;
 import coterie.consensus.member.Log;
 import coterie.consensus.member.LogEvent;
-import coterie.consensus.member.Seat;
-import coterie.consensus.member.Turn;
 import coterie.consensus.member.Voter;
+import coterie.consensus.member.VoterContext;
 import coterie.consensus.paxos.PaxosMessage.Accept;
 import coterie.consensus.paxos.PaxosMessage.Accepted;
-import coterie.consensus.paxos.PaxosMessage.Answer;
 import coterie.consensus.paxos.PaxosMessage.Chosen;
 import coterie.consensus.paxos.PaxosMessage.Confirm;
 import coterie.consensus.paxos.PaxosMessage.Confirmed;
-import coterie.consensus.paxos.PaxosMessage.CountedAnswer;
+import coterie.consensus.paxos.PaxosMessage.CountedResponse;
+import coterie.consensus.paxos.PaxosMessage.PaxosRequest;
+import coterie.consensus.paxos.PaxosMessage.PaxosResponse;
 import coterie.consensus.paxos.PaxosMessage.Prepare;
 import coterie.consensus.paxos.PaxosMessage.Promise;
-import coterie.consensus.paxos.PaxosMessage.Question;
 import coterie.consensus.paxos.PaxosMessage.Refuse;
 import coterie.consensus.paxos.PaxosMessage.Unadmitted;
 import coterie.ring.NodeId;
@@ -27,13 +27,13 @@ import coterie.ring.NodeId;
  * ignored.
  */
 public final class Paxos implements Voter {
-    private final Seat seat;
+    private final VoterContext seat;
     private final NodeId self;
     private final Log log;
     private final Acceptor acceptor;
     private final Proposer proposer;
 
-    public Paxos(Seat seat, DurableState found) {
+    public Paxos(VoterContext seat, DurableState found) {
         this.seat = seat;
         this.self = seat.self();
         this.log = seat.log();
@@ -46,17 +46,17 @@ public final class Paxos implements Voter {
     }
 
     @Override
-    public void tick(Turn turn) {
+    public void tick(EffectsBuilder turn) {
         proposer.tick(turn);
     }
 
     @Override
-    public void resume(Turn turn) {
+    public void resume(EffectsBuilder turn) {
         proposer.resume(turn);
     }
 
     @Override
-    public void confirm(Turn turn) {
+    public void confirm(EffectsBuilder turn) {
         proposer.confirm(turn);
     }
 
@@ -66,10 +66,10 @@ public final class Paxos implements Voter {
     }
 
     @Override
-    public void receive(NodeId from, LogMessage message, Turn turn) {
+    public void receive(NodeId from, LogMessage message, EffectsBuilder turn) {
         switch ((PaxosMessage) message) {
-            case Question request -> asked(from, request, turn);
-            case Answer answer -> answered(from, answer, turn);
+            case PaxosRequest request -> asked(from, request, turn);
+            case PaxosResponse answer -> answered(from, answer, turn);
             case Chosen chosen -> {
                 if (chosen.ballot().node().equals(from)) {
                     seat.learner().chosen(from, chosen.slot(), chosen.entry(), turn);
@@ -80,7 +80,7 @@ public final class Paxos implements Voter {
         }
     }
 
-    private void asked(NodeId from, Question request, Turn turn) {
+    private void asked(NodeId from, PaxosRequest request, EffectsBuilder turn) {
         if (!request.ballot().node().equals(from)) {
             turn.mark(LogEvent.FORGED_BALLOT);
         } else if (log.next().isBefore(request.slot())) {
@@ -107,7 +107,7 @@ public final class Paxos implements Voter {
         }
     }
 
-    private void vote(NodeId from, Question request, Turn turn) {
+    private void vote(NodeId from, PaxosRequest request, EffectsBuilder turn) {
         if (!from.equals(self) && !request.ballot().isBelow(acceptor.promised())) {
             if (request instanceof Prepare) {
                 seat.leadership().postpone(turn.nowNanos());
@@ -122,7 +122,7 @@ public final class Paxos implements Voter {
         }
     }
 
-    private void answered(NodeId from, Answer answer, Turn turn) {
+    private void answered(NodeId from, PaxosResponse answer, EffectsBuilder turn) {
         if (!answer.ballot().node().equals(self) || proposer.ballot().isBelow(answer.ballot())) {
             turn.mark(LogEvent.FORGED_BALLOT);
         } else if (log.next().isBefore(answer.slot())) {
@@ -131,7 +131,7 @@ public final class Paxos implements Voter {
             turn.mark(LogEvent.STALE_ANSWER);
         } else if (!log.voters().contains(from)) {
             turn.mark(LogEvent.NOT_A_VOTER);
-        } else if (answer instanceof CountedAnswer counted
+        } else if (answer instanceof CountedResponse counted
                 && !log.voters().admits(from, counted.incarnation())) {
             turn.mark(LogEvent.UNADMITTED_VOTE);
         } else {
@@ -140,14 +140,14 @@ public final class Paxos implements Voter {
     }
 
     /** What a ballot has come to is worth knowing whichever slot the request was about. */
-    private static boolean isOfOneSlot(Answer answer) {
+    private static boolean isOfOneSlot(PaxosResponse answer) {
         return switch (answer) {
             case Promise _, Accepted _, Unadmitted _ -> true;
             case Confirmed _, Refuse _ -> false;
         };
     }
 
-    private void counted(NodeId from, Answer answer, Turn turn) {
+    private void counted(NodeId from, PaxosResponse answer, EffectsBuilder turn) {
         switch (answer) {
             case Promise promise -> proposer.promised(from, promise, turn);
             case Accepted accepted -> proposer.accepted(from, accepted, turn);

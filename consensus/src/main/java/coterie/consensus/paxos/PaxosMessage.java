@@ -16,11 +16,11 @@ public sealed interface PaxosMessage extends LogMessage {
 
     @Override
     default boolean asksForVote() {
-        return this instanceof Question;
+        return this instanceof PaxosRequest;
     }
 
     /** A request from a proposer to the voters. Its ballot identifies the proposer. */
-    sealed interface Question extends PaxosMessage {
+    sealed interface PaxosRequest extends PaxosMessage {
         /** The first slot that the proposer has not learned. */
         LogSlot slot();
 
@@ -29,7 +29,7 @@ public sealed interface PaxosMessage extends LogMessage {
     }
 
     /** A voter's response to a proposer. */
-    sealed interface Answer extends PaxosMessage {
+    sealed interface PaxosResponse extends PaxosMessage {
         /** That of the request. */
         LogSlot slot();
 
@@ -38,13 +38,13 @@ public sealed interface PaxosMessage extends LogMessage {
     }
 
     /** A response that counts towards a majority. */
-    sealed interface CountedAnswer extends Answer {
+    sealed interface CountedResponse extends PaxosResponse {
         /** That of the acceptor. */
         long incarnation();
     }
 
     /** Phase 1: promise to accept nothing in a lower ballot, in this slot and all after it. */
-    record Prepare(Generation generation, LogSlot slot, Ballot ballot) implements Question {}
+    record Prepare(Generation generation, LogSlot slot, Ballot ballot) implements PaxosRequest {}
 
     /**
      * The durable promise in response to {@link Prepare}.
@@ -57,21 +57,21 @@ public sealed interface PaxosMessage extends LogMessage {
             Ballot ballot,
             long incarnation,
             @Nullable Vote accepted)
-            implements CountedAnswer {}
+            implements CountedResponse {}
 
     /** Phase 2: accept this entry. */
     record Accept(Generation generation, LogSlot slot, Ballot ballot, Entry entry)
-            implements Question {}
+            implements PaxosRequest {}
 
     /** The entry has been durably accepted. */
     record Accepted(Generation generation, LogSlot slot, Ballot ballot, long incarnation)
-            implements CountedAnswer {}
+            implements CountedResponse {}
 
     /**
      * The leader's periodic heartbeat, which asks whether its ballot is still the highest promised.
      */
     record Confirm(Generation generation, LogSlot slot, Ballot ballot, long round)
-            implements Question {}
+            implements PaxosRequest {}
 
     /**
      * The acceptor has promised nothing above this ballot.
@@ -80,7 +80,7 @@ public sealed interface PaxosMessage extends LogMessage {
      */
     record Confirmed(
             Generation generation, LogSlot slot, Ballot ballot, long incarnation, long round)
-            implements CountedAnswer {}
+            implements CountedResponse {}
 
     /**
      * Rejects a ballot that is too low.
@@ -88,7 +88,7 @@ public sealed interface PaxosMessage extends LogMessage {
      * @param promised the higher ballot that the acceptor has promised
      */
     record Refuse(Generation generation, LogSlot slot, Ballot ballot, Ballot promised)
-            implements Answer {}
+            implements PaxosResponse {}
 
     /**
      * The voter may not vote, because its incarnation has not been admitted.
@@ -96,7 +96,7 @@ public sealed interface PaxosMessage extends LogMessage {
      * @param incarnation the incarnation to admit
      */
     record Unadmitted(Generation generation, LogSlot slot, Ballot ballot, long incarnation)
-            implements Answer {}
+            implements PaxosResponse {}
 
     /** This entry was chosen in that slot. Sent once to all members. */
     record Chosen(Generation generation, LogSlot slot, Ballot ballot, Entry entry)

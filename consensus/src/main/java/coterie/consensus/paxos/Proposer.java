@@ -2,18 +2,18 @@ package coterie.consensus.paxos;
 
 import coterie.consensus.Entry;
 import coterie.consensus.Generation;
+import coterie.consensus.LogNotification;
 import coterie.consensus.LogSlot;
-import coterie.consensus.Notice;
 import coterie.consensus.Voters;
+import coterie.consensus.member.EffectsBuilder;
+import coterie.consensus.member.ElectionTimer;
 import coterie.consensus.member.Enrolment;
-import coterie.consensus.member.Leadership;
 import coterie.consensus.member.Learner;
 import coterie.consensus.member.Log;
 import coterie.consensus.member.LogEvent;
 import coterie.consensus.member.LogSettings;
-import coterie.consensus.member.Proposals;
-import coterie.consensus.member.Seat;
-import coterie.consensus.member.Turn;
+import coterie.consensus.member.PendingProposals;
+import coterie.consensus.member.VoterContext;
 import coterie.consensus.paxos.PaxosMessage.Accept;
 import coterie.consensus.paxos.PaxosMessage.Accepted;
 import coterie.consensus.paxos.PaxosMessage.Chosen;
@@ -44,15 +44,15 @@ final class Proposer {
         LEADING
     }
 
-    private final Seat seat;
+    private final VoterContext seat;
     private final NodeId self;
     private final Generation generation;
     private final Log log;
     private final Acceptor acceptor;
     private final Learner learner;
     private final Enrolment enrolment;
-    private final Proposals proposals;
-    private final Leadership leadership;
+    private final PendingProposals proposals;
+    private final ElectionTimer leadership;
     private final LogSettings settings;
     private final RandomGenerator random;
 
@@ -67,9 +67,9 @@ final class Proposer {
     private @Nullable Vote highest;
     private @Nullable Entry inFlight;
     private boolean adopted;
-    private Confirmation confirmation;
+    private LeadershipCheck confirmation;
 
-    Proposer(Seat seat, Acceptor acceptor) {
+    Proposer(VoterContext seat, Acceptor acceptor) {
         this.seat = seat;
         this.acceptor = acceptor;
         this.self = seat.self();
@@ -81,7 +81,7 @@ final class Proposer {
         this.leadership = seat.leadership();
         this.settings = seat.settings();
         this.random = seat.random();
-        this.confirmation = new Confirmation(random, 0);
+        this.confirmation = new LeadershipCheck(random, 0);
     }
 
     boolean isLeading() {
@@ -103,7 +103,7 @@ final class Proposer {
     }
 
     /** Does what it is time for. */
-    void tick(Turn turn) {
+    void tick(EffectsBuilder turn) {
         switch (phase) {
             case FOLLOWING -> {
                 if (enrolment.mayVote() && leadership.isDue(turn.nowNanos())) {
@@ -134,7 +134,7 @@ final class Proposer {
      * Tries to lead. Its own acceptor promises the ballot first: so it is on disk before anybody
      * hears of it, and no later life of this node uses it again.
      */
-    private void campaign(Turn turn) {
+    private void campaign(EffectsBuilder turn) {
         Ballot above = Ballot.max(highestSeen, acceptor.promised());
         ballot = new Ballot(Math.addExact(above.round(), 1), self);
         acceptor.promise(ballot, turn);
@@ -142,7 +142,7 @@ final class Proposer {
     }
 
     /** Phase 1, for the next slot and all after it in which the same voters vote. */
-    private void prepare(Turn turn) {
+    private void prepare(EffectsBuilder turn) {
         phase = Phase.PREPARING;
         slot = log.next();
         preparedAt = slot;
@@ -153,7 +153,7 @@ final class Proposer {
         ask(turn);
     }
 
-    void promised(NodeId voter, Promise promise, Turn turn) {
+    void promised(NodeId voter, Promise promise, EffectsBuilder turn) {
         if (phase != Phase.PREPARING || isStale(promise)) {
             turn.mark(LogEvent.STALE_ANSWER);
             return;
@@ -168,11 +168,11 @@ final class Proposer {
         }
     }
 
-    private void lead(Turn turn) {
+    private void lead(EffectsBuilder turn) {
         phase = Phase.LEADING;
         turn.mark(LogEvent.ELECTED);
         leadership.heard(self, turn.nowNanos());
-        confirmation = new Confirmation(random, begunNanos);
+        confirmation = new LeadershipCheck(random, begunNanos);
         adopted = highest != null;
         askToConfirm(turn);
         learner.announceLead(turn);
@@ -197,13 +197,13 @@ final class Proposer {
     }
 
     /** Phase 2. */
-    private void propose(Entry entry, Turn turn) {
+    private void propose(Entry entry, EffectsBuilder turn) {
         inFlight = entry;
         answers = new Majority(log.voters());
         ask(turn);
     }
 
-    private void ask(Turn turn) {
+    private void ask(EffectsBuilder turn) {
         askedNanos = turn.nowNanos();
         if (phase == Phase.PREPARING) {
             turn.send(answers.missing(), new Prepare(generation, slot, ballot));
@@ -212,13 +212,13 @@ final class Proposer {
         }
     }
 
-    private void askAgain(Turn turn) {
+    private void askAgain(EffectsBuilder turn) {
         if (turn.nowNanos() - askedNanos >= settings.retryNanos()) {
             ask(turn);
         }
     }
 
-    void accepted(NodeId voter, Accepted answer, Turn turn) {
+    void accepted(NodeId voter, Accepted answer, EffectsBuilder turn) {
         Entry entry = inFlight;
         if (phase != Phase.LEADING || entry == null || isStale(answer)) {
             turn.mark(LogEvent.STALE_ANSWER);
@@ -234,11 +234,11 @@ final class Proposer {
         }
     }
 
-    private boolean isStale(PaxosMessage.Answer answer) {
+    private boolean isStale(PaxosMessage.PaxosResponse answer) {
         return !answer.ballot().equals(ballot) || !answer.slot().equals(slot);
     }
 
-    void rejected(Refuse answer, Turn turn) {
+    void rejected(Refuse answer, EffectsBuilder turn) {
         highestSeen = Ballot.max(highestSeen, answer.promised());
         if (phase == Phase.FOLLOWING || !answer.ballot().equals(ballot)) {
             turn.mark(LogEvent.STALE_ANSWER);
@@ -248,7 +248,7 @@ final class Proposer {
     }
 
     /** A voter has come back without its disk: the log must admit its new acceptor. */
-    void unadmitted(NodeId voter, Unadmitted answer, Turn turn) {
+    void unadmitted(NodeId voter, Unadmitted answer, EffectsBuilder turn) {
         if (phase == Phase.LEADING && !isStale(answer)) {
             Voters admitted = log.voters().with(voter, answer.incarnation());
             if (!proposals.changesTo(admitted)) {
@@ -260,14 +260,14 @@ final class Proposer {
     }
 
     /** Somebody wants to be sure that this node leads, now or later. */
-    void confirm(Turn turn) {
+    void confirm(EffectsBuilder turn) {
         if (phase == Phase.LEADING && confirmation.mayBegin()) {
             askToConfirm(turn);
         }
     }
 
     /** Its own acceptor need not be asked: as soon as that promises more it leads no longer. */
-    private void askToConfirm(Turn turn) {
+    private void askToConfirm(EffectsBuilder turn) {
         confirmation.begin(log.voters(), turn.nowNanos());
         turn.send(
                 log.voters().without(self).nodes(),
@@ -275,17 +275,17 @@ final class Proposer {
         confirm(self, acceptor.incarnation(), confirmation.round(), turn);
     }
 
-    void confirmed(NodeId voter, Confirmed answer, Turn turn) {
+    void confirmed(NodeId voter, Confirmed answer, EffectsBuilder turn) {
         if (phase == Phase.LEADING && answer.ballot().equals(ballot)) {
             confirm(voter, answer.incarnation(), answer.round(), turn);
         }
     }
 
-    private void confirm(NodeId voter, long incarnation, long round, Turn turn) {
+    private void confirm(NodeId voter, long incarnation, long round, EffectsBuilder turn) {
         if (confirmation.add(voter, incarnation, round)) {
             if (!adopted) {
                 turn.tell(
-                        new Notice.LeadershipConfirmed(
+                        new LogNotification.LeadershipConfirmed(
                                 ballot.round(), slot, confirmation.sinceNanos()));
             }
             if (confirmation.isWanted()) {
@@ -295,7 +295,7 @@ final class Proposer {
     }
 
     /** Goes on, after anything may have changed: the log, the voters, its acceptor's promise. */
-    void resume(Turn turn) {
+    void resume(EffectsBuilder turn) {
         if (phase == Phase.FOLLOWING) {
             return;
         }
@@ -320,7 +320,7 @@ final class Proposer {
         }
     }
 
-    private void giveUp(LogEvent why, Turn turn) {
+    private void giveUp(LogEvent why, EffectsBuilder turn) {
         turn.mark(why);
         phase = Phase.FOLLOWING;
         leadership.failed(turn.nowNanos());

@@ -1,9 +1,9 @@
 package coterie.consensus.paxos;
 
-import static coterie.consensus.paxos.Solo.INCARNATION;
-import static coterie.consensus.paxos.Solo.N2;
-import static coterie.consensus.paxos.Solo.N3;
-import static coterie.consensus.paxos.Solo.command;
+import static coterie.consensus.paxos.SingleNodeFixture.INCARNATION;
+import static coterie.consensus.paxos.SingleNodeFixture.N2;
+import static coterie.consensus.paxos.SingleNodeFixture.N3;
+import static coterie.consensus.paxos.SingleNodeFixture.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -31,7 +31,7 @@ class AcceptorTest {
     private static final Ballot LOW = new Ballot(1, N2);
     private static final Ballot HIGH = new Ballot(2, N3);
 
-    private final Solo solo = new Solo(Solo.voting());
+    private final SingleNodeFixture solo = new SingleNodeFixture(SingleNodeFixture.voting());
 
     @Test
     void promisesAndTellsWhatItHasAccepted() {
@@ -88,8 +88,8 @@ class AcceptorTest {
         Effects promise = solo.node.receive(N2, new Prepare(G, S, LOW), 0);
         Effects vote = solo.node.receive(N2, new Accept(G, S, LOW, X), 0);
 
-        assertThat(promise.persist()).containsExactly(Solo.stored(LOW));
-        assertThat(vote.persist()).containsExactly(Solo.stored(new Vote(S, LOW, X)));
+        assertThat(promise.persist()).containsExactly(SingleNodeFixture.stored(LOW));
+        assertThat(vote.persist()).containsExactly(SingleNodeFixture.stored(new Vote(S, LOW, X)));
     }
 
     @Test
@@ -98,7 +98,7 @@ class AcceptorTest {
                 300,
                 Gen.lists(Gen.ints(0, 299), 1, 30),
                 script -> {
-                    Solo acceptor = new Solo(Solo.voting());
+                    SingleNodeFixture acceptor = new SingleNodeFixture(SingleNodeFixture.voting());
                     Ballot promised = Ballot.NONE;
                     Vote accepted = null;
                     for (int step : script) {
@@ -121,7 +121,7 @@ class AcceptorTest {
                                             : new Accepted(G, S, ballot, INCARNATION);
                         }
                         assertThat(acceptor.sentTo(ballot.node())).isEqualTo(List.of(expected));
-                        acceptor = step % 5 == 0 ? new Solo(acceptor.disk) : acceptor;
+                        acceptor = step % 5 == 0 ? new SingleNodeFixture(acceptor.disk) : acceptor;
                     }
                 });
     }

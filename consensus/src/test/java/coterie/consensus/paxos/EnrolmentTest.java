@@ -1,8 +1,8 @@
 package coterie.consensus.paxos;
 
-import static coterie.consensus.paxos.Solo.N2;
-import static coterie.consensus.paxos.Solo.N3;
-import static coterie.consensus.paxos.Solo.OTHER;
+import static coterie.consensus.paxos.SingleNodeFixture.N2;
+import static coterie.consensus.paxos.SingleNodeFixture.N3;
+import static coterie.consensus.paxos.SingleNodeFixture.OTHER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.consensus.Generation;
@@ -23,7 +23,7 @@ class EnrolmentTest {
 
     @Test
     void aInitialMemberVotesOnlyOnceEnoughOthersKnowIt() {
-        Solo initialMember = new Solo(Solo.initial(OWN));
+        SingleNodeFixture initialMember = new SingleNodeFixture(SingleNodeFixture.initial(OWN));
         Prepare request = new Prepare(G, LogSlot.FIRST, new Ballot(1, N2));
 
         initialMember.hear(N2, request).hear(N2, new Enrolled(G, OWN, OTHER)).hear(N2, request);
@@ -38,7 +38,7 @@ class EnrolmentTest {
 
     @Test
     void aInitialMemberThatLostItsDiskIsNotLetIn() {
-        Solo wiped = new Solo(Solo.initial(OWN));
+        SingleNodeFixture wiped = new SingleNodeFixture(SingleNodeFixture.initial(OWN));
 
         wiped.hear(N2, new Enrolled(G, EARLIER, OTHER)).hear(N3, new Enrolled(G, OWN, OTHER));
         wiped.pass(60_000);
@@ -49,10 +49,10 @@ class EnrolmentTest {
 
     @Test
     void theFirstIncarnationMetIsNotedOnDiskAndToldEverAfter() {
-        Solo initialMember = new Solo(Solo.initial(OWN));
+        SingleNodeFixture initialMember = new SingleNodeFixture(SingleNodeFixture.initial(OWN));
         initialMember.hear(N2, new Enrol(G, EARLIER));
 
-        Solo restarted = new Solo(initialMember.disk);
+        SingleNodeFixture restarted = new SingleNodeFixture(initialMember.disk);
         restarted.hear(N2, new Enrol(G, EARLIER + 1));
 
         assertThat(restarted.sentTo(N2)).containsExactly(new Enrolled(G, EARLIER, OWN));

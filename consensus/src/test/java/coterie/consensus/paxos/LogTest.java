@@ -1,16 +1,16 @@
 package coterie.consensus.paxos;
 
-import static coterie.consensus.paxos.Solo.N1;
-import static coterie.consensus.paxos.Solo.N2;
-import static coterie.consensus.paxos.Solo.N3;
-import static coterie.consensus.paxos.Solo.command;
+import static coterie.consensus.paxos.SingleNodeFixture.N1;
+import static coterie.consensus.paxos.SingleNodeFixture.N2;
+import static coterie.consensus.paxos.SingleNodeFixture.N3;
+import static coterie.consensus.paxos.SingleNodeFixture.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.consensus.Bytes;
 import coterie.consensus.Entry;
 import coterie.consensus.Generation;
+import coterie.consensus.LogNotification;
 import coterie.consensus.LogSlot;
-import coterie.consensus.Notice;
 import coterie.consensus.ProposalId;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
@@ -18,7 +18,7 @@ import coterie.consensus.member.DurableState;
 import coterie.consensus.member.Log;
 import coterie.consensus.member.LogEvent;
 import coterie.consensus.member.LogSettings;
-import coterie.consensus.member.Persist;
+import coterie.consensus.member.StateWrite;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
 import java.util.ArrayList;
@@ -30,11 +30,11 @@ import org.junit.jupiter.api.Test;
 class LogTest {
 
     private static final int WINDOW = ProposalId.WINDOW_SLOTS;
-    private static final Voters VOTERS = Solo.voting().snapshot().voters();
+    private static final Voters VOTERS = SingleNodeFixture.voting().snapshot().voters();
 
     private static Log empty() {
         Log log = new Log();
-        log.install(Solo.voting().snapshot());
+        log.install(SingleNodeFixture.voting().snapshot());
         return log;
     }
 
@@ -97,7 +97,7 @@ class LogTest {
         Voters two = VOTERS.without(N3);
 
         log.append(change(1, VOTERS, two));
-        Notice.Learned other = log.append(change(2, VOTERS, VOTERS.without(N2)));
+        LogNotification.Learned other = log.append(change(2, VOTERS, VOTERS.without(N2)));
 
         assertThat(other.effective()).isFalse();
         assertThat(log.voters()).isEqualTo(two);
@@ -121,7 +121,7 @@ class LogTest {
     @Test
     void aLogIsTruncatedAtTwiceTheEntriesThatAreKept() {
         LogSettings settings = LogSettings.DEFAULT;
-        Solo solo = new Solo(Solo.voting());
+        SingleNodeFixture solo = new SingleNodeFixture(SingleNodeFixture.voting());
         List<Entry> entries = new ArrayList<>();
         for (int i = 1; i <= 2 * settings.keptEntries(); i++) {
             LogSlot before = new LogSlot(i - 1);
@@ -141,24 +141,25 @@ class LogTest {
         assertThat(solo.disk.entries()).hasSize(settings.keptEntries());
         assertThat(solo.disk.snapshot().slot()).isEqualTo(new LogSlot(entries.size()));
         assertThat(solo.events).contains(LogEvent.LOG_TRUNCATED);
-        assertThat(new Solo(solo.disk).applied).containsExactly(String.join(",", solo.applied));
+        assertThat(new SingleNodeFixture(solo.disk).applied)
+                .containsExactly(String.join(",", solo.applied));
     }
 
     @Test
     void everyPrefixOfWhatIsStoredIsAStateToStartFrom() {
-        DurableState state = Solo.voting();
+        DurableState state = SingleNodeFixture.voting();
         Vote vote = new Vote(new LogSlot(1), new Ballot(2, N2), command(N2, 1, "x"));
         SortedMap<LogSlot, Entry> entries = new TreeMap<>();
         entries.put(new LogSlot(1), vote.entry());
 
-        state = state.with(Solo.stored(new Ballot(1, N1)));
-        state = state.with(Solo.stored(vote));
+        state = state.with(SingleNodeFixture.stored(new Ballot(1, N1)));
+        state = state.with(SingleNodeFixture.stored(vote));
         assertThat(AcceptorState.of(state).promised()).isEqualTo(vote.ballot());
-        state = state.with(new Persist.Chosen(vote.slot(), vote.entry()));
+        state = state.with(new StateWrite.Chosen(vote.slot(), vote.entry()));
 
         assertThat(AcceptorState.of(state).accepted()).isNull();
         assertThat(state.entries()).isEqualTo(entries);
         assertThat(state.next()).isEqualTo(new LogSlot(2));
-        assertThat(new Solo(state).applied).containsExactly("", "x");
+        assertThat(new SingleNodeFixture(state).applied).containsExactly("", "x");
     }
 }

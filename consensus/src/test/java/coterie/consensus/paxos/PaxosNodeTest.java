@@ -1,14 +1,14 @@
 package coterie.consensus.paxos;
 
-import static coterie.consensus.paxos.Solo.INCARNATION;
-import static coterie.consensus.paxos.Solo.N1;
-import static coterie.consensus.paxos.Solo.N2;
-import static coterie.consensus.paxos.Solo.N3;
-import static coterie.consensus.paxos.Solo.OTHER;
-import static coterie.consensus.paxos.Solo.STRANGER;
-import static coterie.consensus.paxos.Solo.accepted;
-import static coterie.consensus.paxos.Solo.command;
-import static coterie.consensus.paxos.Solo.promise;
+import static coterie.consensus.paxos.SingleNodeFixture.INCARNATION;
+import static coterie.consensus.paxos.SingleNodeFixture.N1;
+import static coterie.consensus.paxos.SingleNodeFixture.N2;
+import static coterie.consensus.paxos.SingleNodeFixture.N3;
+import static coterie.consensus.paxos.SingleNodeFixture.OTHER;
+import static coterie.consensus.paxos.SingleNodeFixture.STRANGER;
+import static coterie.consensus.paxos.SingleNodeFixture.accepted;
+import static coterie.consensus.paxos.SingleNodeFixture.command;
+import static coterie.consensus.paxos.SingleNodeFixture.promise;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.consensus.Bytes;
@@ -16,8 +16,8 @@ import coterie.consensus.Effects;
 import coterie.consensus.Entry;
 import coterie.consensus.Generation;
 import coterie.consensus.LogMessage;
+import coterie.consensus.LogNotification;
 import coterie.consensus.LogSlot;
-import coterie.consensus.Notice;
 import coterie.consensus.ProposalId;
 import coterie.consensus.ProposalOutcome;
 import coterie.consensus.Snapshot;
@@ -47,9 +47,9 @@ class PaxosNodeTest {
 
     private static final Generation G = Generation.FIRST;
     private static final LogSlot S = LogSlot.FIRST;
-    private static final long TIMEOUT_NANOS = 5_000 * Solo.MILLIS;
+    private static final long TIMEOUT_NANOS = 5_000 * SingleNodeFixture.MILLIS;
 
-    private final Solo solo = new Solo(Solo.voting());
+    private final SingleNodeFixture solo = new SingleNodeFixture(SingleNodeFixture.voting());
 
     private void dropsAndCounts(LogEvent event, NodeId from, LogMessage message) {
         DurableState before = solo.disk;
@@ -113,12 +113,14 @@ class PaxosNodeTest {
     @Test
     void aVoteThatComesTwiceCountsOnce() {
         Voters five =
-                Solo.voting()
+                SingleNodeFixture.voting()
                         .snapshot()
                         .voters()
                         .with(new NodeId("n4"), 4)
                         .with(new NodeId("n5"), 5);
-        Solo node = new Solo(DurableState.fresh(Snapshot.initial(five, Bytes.EMPTY), INCARNATION));
+        SingleNodeFixture node =
+                new SingleNodeFixture(
+                        DurableState.fresh(Snapshot.initial(five, Bytes.EMPTY), INCARNATION));
         node.pass(3_000);
         Ballot mine = node.ballot();
 
@@ -174,11 +176,11 @@ class PaxosNodeTest {
     @Test
     void aBallotIsOnDiskBeforeAnybodyHearsOfIt() {
         Effects effects = solo.node.tick(0);
-        for (long now = 0; effects.then().sends().isEmpty(); now += Solo.MILLIS) {
+        for (long now = 0; effects.then().sends().isEmpty(); now += SingleNodeFixture.MILLIS) {
             effects = solo.node.tick(now);
         }
 
-        assertThat(effects.persist()).containsExactly(Solo.stored(solo.ballot()));
+        assertThat(effects.persist()).containsExactly(SingleNodeFixture.stored(solo.ballot()));
         assertThat(effects.then().sends()).extracting(Effects.Send::to).containsExactly(N1, N2, N3);
     }
 
@@ -187,7 +189,7 @@ class PaxosNodeTest {
         solo.pass(3_000);
         Ballot before = solo.ballot();
 
-        Solo restarted = new Solo(solo.disk).pass(3_000);
+        SingleNodeFixture restarted = new SingleNodeFixture(solo.disk).pass(3_000);
 
         assertThat(before.isBelow(restarted.ballot())).isTrue();
     }
@@ -196,7 +198,7 @@ class PaxosNodeTest {
     void aLeaderThatStoodStillForAMinuteLeadsNoLonger() {
         solo.lead();
         assertThat(solo.proposer().confirmedSinceNanos()).isNotNull();
-        solo.nowNanos += 60_000 * Solo.MILLIS;
+        solo.nowNanos += 60_000 * SingleNodeFixture.MILLIS;
 
         solo.fresh().act(solo.node.tick(solo.nowNanos));
 
@@ -210,19 +212,19 @@ class PaxosNodeTest {
         solo.lead();
         Confirm first = confirmSentTo(N2);
         solo.fresh();
-        solo.nowNanos += 10 * Solo.MILLIS;
+        solo.nowNanos += 10 * SingleNodeFixture.MILLIS;
         long asked = solo.nowNanos;
         solo.act(solo.node.confirm(asked));
         assertThat(solo.sent).as("one round at a time").isEmpty();
 
         solo.hear(N2, confirmed(first));
         Confirm second = confirmSentTo(N2);
-        solo.nowNanos += 10 * Solo.MILLIS;
+        solo.nowNanos += 10 * SingleNodeFixture.MILLIS;
         solo.fresh().hear(N2, confirmed(first)).hear(N3, confirmed(second, OTHER + 1));
 
         assertThat(solo.notices)
                 .containsExactly(
-                        new Notice.LeadershipConfirmed(
+                        new LogNotification.LeadershipConfirmed(
                                 solo.ballot().round(), solo.node.next(), asked));
     }
 
@@ -263,8 +265,9 @@ class PaxosNodeTest {
 
     @Test
     void aVoterThatIsNotAdmittedSaysSo() {
-        DurableState wiped = DurableState.fresh(Solo.voting().snapshot(), INCARNATION + 1);
-        Solo node = new Solo(wiped);
+        DurableState wiped =
+                DurableState.fresh(SingleNodeFixture.voting().snapshot(), INCARNATION + 1);
+        SingleNodeFixture node = new SingleNodeFixture(wiped);
 
         node.hear(N2, new Prepare(G, S, new Ballot(3, N2)));
 
@@ -314,7 +317,8 @@ class PaxosNodeTest {
 
     @Test
     void aNodeThatHasYetToJoinTellsWhatBecameOfItsProposals() {
-        Solo joining = new Solo(DurableState.fresh(Snapshot.NOTHING, INCARNATION));
+        SingleNodeFixture joining =
+                new SingleNodeFixture(DurableState.fresh(Snapshot.NOTHING, INCARNATION));
         Entry entry = new Entry.Command(joining.node.nextId(), Bytes.EMPTY);
 
         joining.act(joining.node.propose(entry, TIMEOUT_NANOS, 0));
@@ -329,7 +333,7 @@ class PaxosNodeTest {
     void newVotersAreAskedForPromisesBeforeAnythingIsProposedToThem() {
         NodeId n4 = new NodeId("n4");
         NodeId n5 = new NodeId("n5");
-        Voters before = Solo.voting().snapshot().voters();
+        Voters before = SingleNodeFixture.voting().snapshot().voters();
         Voters after = Voters.NOBODY.with(N1, INCARNATION).with(n4, 4).with(n5, 5);
         Entry theirs = command(n5, 5, "theirs");
         LogSlot second = S.next();
@@ -366,13 +370,17 @@ class PaxosNodeTest {
     @Test
     void aMessageOfAnOlderGenerationIsAnsweredAndNotListenedTo() {
         Generation later = Generation.FIRST.next(7);
-        Solo node = new Solo(DurableState.fresh(Solo.voting().snapshot().in(later), INCARNATION));
+        SingleNodeFixture node =
+                new SingleNodeFixture(
+                        DurableState.fresh(
+                                SingleNodeFixture.voting().snapshot().in(later), INCARNATION));
 
         node.hear(N2, new Prepare(G, S, new Ballot(3, N2))).hear(N2, new CatchUp(G, S, OTHER));
 
         assertThat(node.sentTo(N2))
                 .containsExactly(
-                        new Superseded(later), new Install(Solo.voting().snapshot().in(later)));
+                        new Superseded(later),
+                        new Install(SingleNodeFixture.voting().snapshot().in(later)));
         assertThat(AcceptorState.of(node.disk).promised()).isEqualTo(Ballot.NONE);
         assertThat(node.events)
                 .containsExactly(LogEvent.OTHER_GENERATION, LogEvent.OTHER_GENERATION);

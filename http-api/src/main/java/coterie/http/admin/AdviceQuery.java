@@ -3,7 +3,7 @@ package coterie.http.admin;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.advice.Advice;
-import coterie.http.edge.RequestRefused;
+import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.cluster.ClusterView;
@@ -21,9 +21,9 @@ final class AdviceQuery {
 
     private AdviceQuery() {}
 
-    static Advice.Wish wish(RequestTarget target, ClusterView cluster) {
+    static Advice.Goal wish(RequestTarget target, ClusterView cluster) {
         Map<String, byte[]> given = target.parameters(Set.of("n", "after", "fresh", "reads"));
-        return new Advice.Wish(
+        return new Advice.Goal(
                 ClusterRoutes.n(cluster, given.get("n"), BucketProperties.DEFAULT),
                 afterMillis(text(given, "after", "0ms")),
                 percent("fresh", text(given, "fresh", "99")),
@@ -43,14 +43,14 @@ final class AdviceQuery {
             }
             return after.toMillis();
         } catch (IllegalArgumentException e) {
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     "query parameter after '" + text + "' " + e.getMessage());
         }
     }
 
     private static double percent(String name, String text) {
         if (!DECIMAL.matcher(text).matches() || Double.parseDouble(text) > 100) {
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     "query parameter "
                             + name
                             + " is '"

@@ -3,7 +3,7 @@ package coterie.http.admin;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
-import coterie.http.edge.RequestRefused;
+import coterie.http.edge.RequestRejectedException;
 import coterie.telemetry.Meters;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
@@ -71,7 +71,7 @@ public final class BackupRoutes {
 
     private void inTurn(HttpExchange exchange, Callable<Runnable> work) {
         if (!turn.tryAcquire()) {
-            throw new RequestRefused(
+            throw new RequestRejectedException(
                     Problem.of(ProblemCode.CONFLICT, "a backup of this node is in progress"));
         }
         Thread.ofPlatform()

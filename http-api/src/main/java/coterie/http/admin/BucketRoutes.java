@@ -9,13 +9,13 @@ import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Json;
 import coterie.http.edge.KeyPath;
 import coterie.http.edge.Problem;
-import coterie.http.edge.RequestRefused;
+import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.replication.agreed.Command;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.BucketProperties.Conflict;
-import coterie.replication.api.Count;
 import coterie.replication.api.Quorum;
+import coterie.replication.api.ReplicaCount;
 import coterie.replication.cluster.ClusterView;
 import coterie.storage.StoredRecord;
 import java.util.LinkedHashMap;
@@ -37,9 +37,9 @@ public final class BucketRoutes {
     private static final List<String> MEMBERS = List.of("n", "r", "w", "quorum", "conflict");
 
     private final ClusterView cluster;
-    private final Proposals proposals;
+    private final MetadataProposer proposals;
 
-    public BucketRoutes(ClusterView cluster, Proposals proposals) {
+    public BucketRoutes(ClusterView cluster, MetadataProposer proposals) {
         this.cluster = cluster;
         this.proposals = proposals;
     }
@@ -70,10 +70,10 @@ public final class BucketRoutes {
         return document;
     }
 
-    private static Object count(Count count) {
+    private static Object count(ReplicaCount count) {
         return switch (count) {
-            case Count.Exactly exactly -> exactly.value();
-            case Count.Word word -> Json.label(word);
+            case ReplicaCount.Exactly exactly -> exactly.value();
+            case ReplicaCount.Word word -> Json.label(word);
         };
     }
 
@@ -102,7 +102,7 @@ public final class BucketRoutes {
     private boolean forgets(RequestTarget target) {
         byte[] given = target.parameters(Set.of("forget")).get("forget");
         if (given != null && !new String(given, UTF_8).equals("earlier-n")) {
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     "forget is '" + new String(given, UTF_8) + "', but must be earlier-n");
         }
         return given != null && cluster.agreed().strong().areAgreed();
@@ -121,7 +121,7 @@ public final class BucketRoutes {
     public static BucketProperties properties(JsonNode document, int members) {
         for (Map.Entry<String, JsonNode> member : document.properties()) {
             if (!MEMBERS.contains(member.getKey())) {
-                throw RequestRefused.badRequest(
+                throw RequestRejectedException.badRequest(
                         "the body has '"
                                 + member.getKey()
                                 + "', but a bucket has only the properties "
@@ -134,8 +134,8 @@ public final class BucketRoutes {
             throw wrong("n", n, "a number from 1 to " + StoredRecord.MAX_COPIES);
         }
         int replicas = n == null ? defaults.n() : n.intValue();
-        Count r = count(document, "r", defaults.r());
-        Count w = count(document, "w", defaults.w());
+        ReplicaCount r = count(document, "r", defaults.r());
+        ReplicaCount w = count(document, "w", defaults.w());
         Quorum.Kind kind =
                 choice(
                         document,
@@ -151,21 +151,21 @@ public final class BucketRoutes {
         try {
             return new BucketProperties(replicas, r, w, kind, conflict);
         } catch (IllegalArgumentException e) {
-            throw new RequestRefused(
+            throw new RequestRejectedException(
                     Problem.invalidQuorum(
                             String.valueOf(e.getMessage()), replicas, count(r), count(w), members));
         }
     }
 
-    private static Count count(JsonNode document, String name, Count standard) {
+    private static ReplicaCount count(JsonNode document, String name, ReplicaCount standard) {
         JsonNode given = document.get(name);
         if (given == null) {
             return standard;
         }
         if (given.isInt()) {
-            return new Count.Exactly(given.intValue());
+            return new ReplicaCount.Exactly(given.intValue());
         }
-        for (Count.Word word : Count.Word.values()) {
+        for (ReplicaCount.Word word : ReplicaCount.Word.values()) {
             if (given.isTextual() && given.textValue().equals(count(word))) {
                 return word;
             }
@@ -188,7 +188,8 @@ public final class BucketRoutes {
         throw wrong(name, given, String.join(" or ", allowed));
     }
 
-    private static RequestRefused wrong(String name, JsonNode given, String allowed) {
-        return RequestRefused.badRequest(name + " is " + given + ", but must be " + allowed);
+    private static RequestRejectedException wrong(String name, JsonNode given, String allowed) {
+        return RequestRejectedException.badRequest(
+                name + " is " + given + ", but must be " + allowed);
     }
 }

@@ -7,7 +7,7 @@ import coterie.replication.cluster.ClusterView;
 import coterie.replication.message.TransferStatus;
 import coterie.ring.MemberState;
 import coterie.ring.Membership;
-import coterie.ring.Undertaking;
+import coterie.ring.PendingRingChange;
 import coterie.telemetry.Meters;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -33,11 +33,12 @@ public final class ChangeProgress {
     }
 
     /** A ring change in progress, and the known progress of its current step. */
-    private record UnderWay(Membership membership, Undertaking change, StepProgress step) {}
+    private record ActiveChange(
+            Membership membership, PendingRingChange change, StepProgress step) {}
 
     /** What is in progress, how far it is, and for whom it waits; or null. */
     ChangeDocument.@Nullable InProgress change() {
-        UnderWay now = inProgress();
+        ActiveChange now = inProgress();
         if (now == null) {
             return null;
         }
@@ -51,9 +52,9 @@ public final class ChangeProgress {
     }
 
     /** As far as the one that leads has told; it does not go back within a step. */
-    private synchronized @Nullable UnderWay inProgress() {
+    private synchronized @Nullable ActiveChange inProgress() {
         Membership membership = cluster.agreed().membership();
-        Undertaking change = membership.undertaking();
+        PendingRingChange change = membership.undertaking();
         if (change == null) {
             return null;
         }
@@ -66,7 +67,7 @@ public final class ChangeProgress {
             step = step.with(told, nanos.getAsLong());
         }
         latest = step;
-        return new UnderWay(membership, change, step);
+        return new ActiveChange(membership, change, step);
     }
 
     /** Those without whom the step does not end, of whom this node hears nothing. */
@@ -85,7 +86,7 @@ public final class ChangeProgress {
 
     /** Something of the step that is in progress, or 0 where none is. */
     private int ofStep(ToIntFunction<StepProgress> number) {
-        UnderWay now = inProgress();
+        ActiveChange now = inProgress();
         return now == null ? 0 : number.applyAsInt(now.step());
     }
 

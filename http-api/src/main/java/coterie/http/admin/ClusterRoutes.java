@@ -7,12 +7,12 @@ import coterie.http.edge.Json;
 import coterie.http.edge.KeyPath;
 import coterie.http.edge.Numbers;
 import coterie.http.edge.Problem;
-import coterie.http.edge.RequestRefused;
+import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.replication.api.BucketProperties;
-import coterie.replication.cluster.AgreementView;
 import coterie.replication.cluster.ClusterChanges;
 import coterie.replication.cluster.ClusterView;
+import coterie.replication.cluster.MetadataLogView;
 import coterie.ring.ClusterId;
 import coterie.ring.Key;
 import coterie.ring.Member;
@@ -45,7 +45,7 @@ public record ClusterRoutes(
     public void status(HttpExchange exchange) {
         Ring ring = cluster.ring();
         ClusterId own = cluster.agreed().id();
-        AgreementView metadataLog = changes.metadataLog();
+        MetadataLogView metadataLog = changes.metadataLog();
         NodeId leader = metadataLog.leader();
         Membership membership = cluster.agreed().membership();
         ClusterDocument document =
@@ -63,7 +63,7 @@ public record ClusterRoutes(
 
     /** All of them, those that come or go among them. */
     private List<ClusterDocument.Member> members(
-            Ring ring, Membership membership, AgreementView metadataLog) {
+            Ring ring, Membership membership, MetadataLogView metadataLog) {
         Map<NodeId, Integer> owned = new TreeMap<>();
         ring.owners().forEach(owner -> owned.merge(owner, 1, Integer::sum));
         List<ClusterDocument.Member> members = new ArrayList<>();
@@ -118,11 +118,11 @@ public record ClusterRoutes(
         String bucket = KeyPath.bucket(bucketText, 0, bucketText.length());
         byte[] keyBytes = required(parameters, "key");
         if (keyBytes.length == 0) {
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     "query parameter key is empty: 1 to " + Key.MAX_KEY_BYTES + " bytes");
         }
         if (keyBytes.length > Key.MAX_KEY_BYTES) {
-            throw new RequestRefused(
+            throw new RequestRejectedException(
                     KeyPath.tooLong("a key of " + keyBytes.length + " bytes", Key.MAX_KEY_BYTES));
         }
         Ring ring = cluster.ring();
@@ -143,7 +143,7 @@ public record ClusterRoutes(
     private static byte[] required(Map<String, byte[]> parameters, String name) {
         byte[] value = parameters.get(name);
         if (value == null) {
-            throw RequestRefused.badRequest("query parameter " + name + " is missing");
+            throw RequestRejectedException.badRequest("query parameter " + name + " is missing");
         }
         return value;
     }
@@ -157,12 +157,12 @@ public record ClusterRoutes(
         String given = new String(text, StandardCharsets.UTF_8);
         int n = Numbers.positive(given);
         if (n < 0) {
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     "query parameter n is '" + given + "', but must be a number");
         }
         int most = Math.min(members, StoredRecord.MAX_COPIES);
         if (n < 1 || n > most) {
-            throw new RequestRefused(
+            throw new RequestRejectedException(
                     Problem.invalidQuorum(
                             "n is "
                                     + given

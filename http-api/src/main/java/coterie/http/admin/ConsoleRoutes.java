@@ -5,7 +5,7 @@ import coterie.http.edge.BrowserGuard;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Problem;
-import coterie.http.edge.RequestRefused;
+import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import io.vertx.core.http.HttpHeaders;
 import java.util.Set;
@@ -37,7 +37,8 @@ public final class ConsoleRoutes {
 
     private static void send(HttpExchange exchange, String path, @Nullable ConsoleFile file) {
         if (file == null) {
-            throw new RequestRefused(Problem.notFound("the console has no file '" + path + "'"));
+            throw new RequestRejectedException(
+                    Problem.notFound("the console has no file '" + path + "'"));
         }
         String encodings = HeaderValues.listed(exchange, HttpHeaders.ACCEPT_ENCODING);
         boolean packs = encodings != null && TAKES_GZIP.matcher(encodings).find();

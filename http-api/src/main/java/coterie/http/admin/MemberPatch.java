@@ -1,7 +1,7 @@
 package coterie.http.admin;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import coterie.http.edge.RequestRefused;
+import coterie.http.edge.RequestRejectedException;
 import coterie.replication.agreed.Command;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
@@ -23,19 +23,19 @@ public record MemberPatch(@Nullable Integer weight, @Nullable String zone) {
     /**
      * Reads a document.
      *
-     * @throws RequestRefused naming what is wrong with it
+     * @throws RequestRejectedException naming what is wrong with it
      */
     public static MemberPatch of(JsonNode document) {
         for (Map.Entry<String, JsonNode> member : document.properties()) {
             if (!MEMBERS.contains(member.getKey())) {
-                throw RequestRefused.badRequest(
+                throw RequestRejectedException.badRequest(
                         "the body has '" + member.getKey() + "', but may have only " + MEMBERS);
             }
         }
         JsonNode weight = document.get("weight");
         JsonNode zone = document.get("zone");
         if (weight == null && zone == null) {
-            throw RequestRefused.badRequest("the body has none of " + MEMBERS);
+            throw RequestRejectedException.badRequest("the body has none of " + MEMBERS);
         }
         return new MemberPatch(
                 weight == null ? null : weight(weight), zone == null ? null : zone(zone));
@@ -43,7 +43,7 @@ public record MemberPatch(@Nullable Integer weight, @Nullable String zone) {
 
     private static int weight(JsonNode given) {
         if (!given.isInt() || given.intValue() < 0 || given.intValue() > Member.MAX_WEIGHT) {
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     "weight is "
                             + given
                             + ", but must be a whole number from 0 to "
@@ -58,7 +58,7 @@ public record MemberPatch(@Nullable Integer weight, @Nullable String zone) {
                 || zone.length() > Member.MAX_ZONE_LENGTH
                 || zone.chars().anyMatch(Character::isISOControl)
                 || !StandardCharsets.UTF_8.newEncoder().canEncode(zone)) {
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     "zone is "
                             + given
                             + ", but must be a string of 1 to "

@@ -6,22 +6,22 @@ import coterie.http.edge.BodyReader;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Json;
-import coterie.http.edge.PercentText;
+import coterie.http.edge.PercentEncoding;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
-import coterie.http.edge.RequestRefused;
+import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
-import coterie.replication.agreed.AgreedState;
-import coterie.replication.agreed.Applied;
+import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.agreed.Command;
+import coterie.replication.agreed.CommandResult;
 import coterie.replication.cluster.ClusterView;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;
+import coterie.ring.PendingRingChange;
 import coterie.ring.RingChange;
-import coterie.ring.Undertaking;
-import coterie.ring.Verdict;
+import coterie.ring.RingChangeResult;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -45,10 +45,10 @@ public final class MemberRoutes {
     private static final String PREFIX = "/v1/cluster/members/";
 
     private final ClusterView cluster;
-    private final Proposals proposals;
+    private final MetadataProposer proposals;
     private final NodeStatus status;
 
-    public MemberRoutes(ClusterView cluster, Proposals proposals, NodeStatus status) {
+    public MemberRoutes(ClusterView cluster, MetadataProposer proposals, NodeStatus status) {
         this.cluster = cluster;
         this.proposals = proposals;
         this.status = status;
@@ -57,15 +57,15 @@ public final class MemberRoutes {
     /** Builds the plan document of an accepted change, and delivers it on any thread. */
     @FunctionalInterface
     private interface Plan {
-        void make(AgreedState after, Consumer<PlanDocument> ready);
+        void make(ClusterMetadata after, Consumer<PlanDocument> ready);
     }
 
     /** The options common to all ring change requests. */
-    private record Manner(boolean force, boolean dryRun, long timeoutNanos) {
+    private record ChangeOptions(boolean force, boolean dryRun, long timeoutNanos) {
 
-        static Manner of(HttpExchange exchange, RequestTarget target, Set<String> known) {
+        static ChangeOptions of(HttpExchange exchange, RequestTarget target, Set<String> known) {
             Map<String, byte[]> parameters = target.parameters(known);
-            return new Manner(
+            return new ChangeOptions(
                     flag(parameters, "force"),
                     flag(parameters, "dryRun"),
                     HeaderValues.timeoutNanos(exchange.headers()));
@@ -78,7 +78,7 @@ public final class MemberRoutes {
                 case "true" -> true;
                 case "false" -> false;
                 default ->
-                        throw RequestRefused.badRequest(
+                        throw RequestRejectedException.badRequest(
                                 "query parameter "
                                         + name
                                         + " is '"
@@ -90,7 +90,7 @@ public final class MemberRoutes {
 
     /** The change requested for the member named in the path. */
     @FunctionalInterface
-    private interface Wish {
+    private interface MemberChange {
         RingChange of(NodeId id, byte[] body, boolean force);
     }
 
@@ -123,9 +123,9 @@ public final class MemberRoutes {
         change(exchange, target, (id, body, force) -> replacement(id, Json.object(body), force));
     }
 
-    private void change(HttpExchange exchange, RequestTarget target, Wish wish) {
+    private void change(HttpExchange exchange, RequestTarget target, MemberChange wish) {
         List<NodeId> ids = members(target.path(), target.path().lastIndexOf('/'));
-        Manner manner = Manner.of(exchange, target, Set.of("force", "dryRun"));
+        ChangeOptions manner = ChangeOptions.of(exchange, target, Set.of("force", "dryRun"));
         BodyReader.read(
                 exchange,
                 MAX_BODY_BYTES,
@@ -143,7 +143,7 @@ public final class MemberRoutes {
     /** Gives a member another weight or zone. What is not named stays as the members agreed. */
     public void patch(HttpExchange exchange, RequestTarget target) {
         List<NodeId> ids = members(target.path(), target.path().length());
-        Manner manner = Manner.of(exchange, target, Set.of("dryRun"));
+        ChangeOptions manner = ChangeOptions.of(exchange, target, Set.of("dryRun"));
         BodyReader.read(
                 exchange,
                 MAX_BODY_BYTES,
@@ -161,7 +161,7 @@ public final class MemberRoutes {
 
     private void requireSupport(List<NodeId> ids, List<NodeId> dead) {
         if (ids.size() > 1 && !proposals.mayUseNewestFormat(dead)) {
-            throw new RequestRefused(
+            throw new RequestRejectedException(
                     Problem.notReady(
                             "a change of several members requires every remaining member to be"
                                     + " reachable and to run this version without upgrade.hold"));
@@ -170,7 +170,7 @@ public final class MemberRoutes {
 
     /** What the wish came to where it was granted. */
     private static RingChange reshaped(Membership after, List<NodeId> ids) {
-        Undertaking begun = after.undertaking();
+        PendingRingChange begun = after.undertaking();
         return begun == null
                 ? RingChange.of(
                         ids.stream()
@@ -183,13 +183,13 @@ public final class MemberRoutes {
 
     /** Undoes the change in progress. */
     public void cancel(HttpExchange exchange, RequestTarget target) {
-        Manner manner = Manner.of(exchange, target, Set.of("dryRun"));
+        ChangeOptions manner = ChangeOptions.of(exchange, target, Set.of("dryRun"));
         BodyReader.read(
                 exchange,
                 MAX_BODY_BYTES,
                 body -> {
                     rejectBody(body, "cancel");
-                    AgreedState before = cluster.agreed();
+                    ClusterMetadata before = cluster.agreed();
                     carryOut(
                             exchange,
                             new Command.Cancel(),
@@ -204,14 +204,14 @@ public final class MemberRoutes {
         byte[] given = target.parameters(Set.of("epoch")).getOrDefault("epoch", new byte[0]);
         String epoch = new String(given, StandardCharsets.UTF_8);
         if (!epoch.matches("[1-9][0-9]{0,17}")) {
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     "query parameter epoch is '"
                             + epoch
                             + "', but must be the current epoch from /v1/cluster");
         }
         Command accept = new Command.AcceptLoss(new Epoch(Long.parseLong(epoch)));
         long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
-        Consumer<AgreedState> agreed =
+        Consumer<ClusterMetadata> agreed =
                 after -> exchange.json(202, Map.of("epoch", after.membership().epoch().value()));
         BodyReader.read(
                 exchange,
@@ -227,7 +227,7 @@ public final class MemberRoutes {
         target.parameters(Set.of());
         NodeId id = member(target.path(), target.path().lastIndexOf('/'));
         if (!known(id).id().equals(cluster.self())) {
-            throw new RequestRefused(
+            throw new RequestRejectedException(
                     Problem.of(
                             ProblemCode.CONFLICT,
                             "this node is " + cluster.self() + "; send the request to " + id));
@@ -247,7 +247,8 @@ public final class MemberRoutes {
     private static NodeId member(String path, int end) {
         List<NodeId> ids = members(path, end);
         if (ids.size() > 1) {
-            throw RequestRefused.badRequest("the path names " + ids + ", but must name one member");
+            throw RequestRejectedException.badRequest(
+                    "the path names " + ids + ", but must name one member");
         }
         return ids.getFirst();
     }
@@ -256,7 +257,7 @@ public final class MemberRoutes {
     private static List<NodeId> members(String path, int end) {
         String names =
                 new String(
-                        PercentText.decodeTarget(path, PREFIX.length(), end, "the member"),
+                        PercentEncoding.decodeTarget(path, PREFIX.length(), end, "the member"),
                         StandardCharsets.UTF_8);
         return Stream.of(names.split(",", -1)).map(MemberRoutes::id).distinct().toList();
     }
@@ -265,7 +266,7 @@ public final class MemberRoutes {
         try {
             return new NodeId(name);
         } catch (IllegalArgumentException e) {
-            throw new RequestRefused(
+            throw new RequestRejectedException(
                     Problem.notFound("there is no such member: " + e.getMessage()));
         }
     }
@@ -276,9 +277,9 @@ public final class MemberRoutes {
     private void begin(
             HttpExchange exchange,
             Command command,
-            Function<AgreedState, RingChange> change,
-            Manner manner) {
-        AgreedState before = cluster.agreed();
+            Function<ClusterMetadata, RingChange> change,
+            ChangeOptions manner) {
+        ClusterMetadata before = cluster.agreed();
         Plan plan =
                 (after, ready) ->
                         status.storage(storage ->
@@ -294,7 +295,11 @@ public final class MemberRoutes {
     }
 
     private void carryOut(
-            HttpExchange exchange, Command command, Manner manner, AgreedState before, Plan plan) {
+            HttpExchange exchange,
+            Command command,
+            ChangeOptions manner,
+            ClusterMetadata before,
+            Plan plan) {
         if (manner.dryRun()) {
             // The claim of a large ring takes longer than an event loop may be held up.
             exchange.context()
@@ -313,10 +318,10 @@ public final class MemberRoutes {
                 after -> plan.make(after, document -> exchange.json(202, document)));
     }
 
-    private static void tried(HttpExchange exchange, Applied applied, Plan plan) {
-        Verdict.Rejected rejected = applied.rejected();
+    private static void tried(HttpExchange exchange, CommandResult applied, Plan plan) {
+        RingChangeResult.Rejected rejected = applied.rejected();
         if (rejected != null) {
-            exchange.problem(Proposals.problem(rejected));
+            exchange.problem(MetadataProposer.problem(rejected));
             return;
         }
         plan.make(applied.state(), document -> exchange.json(200, document));
@@ -324,7 +329,7 @@ public final class MemberRoutes {
 
     private static void rejectBody(byte[] body, String action) {
         if (body.length > 0 && !Json.object(body).isEmpty()) {
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     "the body has "
                             + Json.object(body).fieldNames().next()
                             + ", but "
@@ -337,7 +342,7 @@ public final class MemberRoutes {
     private void rejectLiving(NodeId id, boolean force) {
         boolean lives = id.equals(cluster.self()) || cluster.isReachable(id);
         if (lives && !force && cluster.agreed().membership().member(id) != null) {
-            throw new RequestRefused(
+            throw new RequestRejectedException(
                     Problem.of(
                             ProblemCode.CONFLICT,
                             id
@@ -349,20 +354,20 @@ public final class MemberRoutes {
     private RingChange replacement(NodeId id, JsonNode document, boolean force) {
         for (Map.Entry<String, JsonNode> member : document.properties()) {
             if (!member.getKey().equals("by")) {
-                throw RequestRefused.badRequest(
+                throw RequestRejectedException.badRequest(
                         "the body has '" + member.getKey() + "', but may have only by");
             }
         }
         JsonNode by = document.get("by");
         if (by == null || !by.isTextual()) {
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     "by is " + by + ", but must be the id of the standby that takes over");
         }
         NodeId taker;
         try {
             taker = new NodeId(by.textValue());
         } catch (IllegalArgumentException e) {
-            throw RequestRefused.badRequest("by is invalid: " + e.getMessage());
+            throw RequestRejectedException.badRequest("by is invalid: " + e.getMessage());
         }
         known(id);
         boolean isDead = force || !(id.equals(cluster.self()) || cluster.isReachable(id));
@@ -373,7 +378,7 @@ public final class MemberRoutes {
         Member member = cluster.agreed().membership().member(id);
         if (member == null) {
             boolean wasOne = cluster.agreed().membership().former().contains(id);
-            throw new RequestRefused(
+            throw new RequestRejectedException(
                     Problem.notFound(
                             wasOne
                                     ? id + " is no longer a member"

@@ -1,9 +1,9 @@
 package coterie.http.admin;
 
 import coterie.http.document.NodeDocument;
-import coterie.http.edge.Gate;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Problem;
+import coterie.http.edge.ReadinessGate;
 import coterie.http.edge.RequestMeter;
 import coterie.ring.NodeId;
 import coterie.storage.StorageStatistics;
@@ -28,7 +28,7 @@ public final class NodeRoutes {
     private final NodeStatus status;
     private final RepairRoutes repair;
     private final StrongGauges strong;
-    private final Gate gate;
+    private final ReadinessGate gate;
     private final RequestMeter meter;
     private final PrometheusMeterRegistry registry;
     private final Meters meters;
@@ -40,7 +40,7 @@ public final class NodeRoutes {
             NodeStatus status,
             RepairRoutes repair,
             StrongGauges strong,
-            Gate gate,
+            ReadinessGate gate,
             RequestMeter meter,
             PrometheusMeterRegistry registry) {
         this.self = self;

@@ -5,10 +5,10 @@ import coterie.http.document.HintsDocument.Unverified;
 import coterie.http.document.NodeDocument;
 import coterie.http.edge.HttpExchange;
 import coterie.replication.cluster.ClusterView;
-import coterie.replication.repair.PeerExchange;
+import coterie.replication.repair.PeerRepairStatus;
 import coterie.ring.NodeId;
 import coterie.storage.HintCount;
-import coterie.storage.Owed;
+import coterie.storage.PendingRepair;
 import coterie.telemetry.Meters;
 import java.time.Instant;
 import java.util.Comparator;
@@ -67,7 +67,7 @@ public final class RepairRoutes {
                 new TreeSet<>(
                         Comparator.comparing(Unverified::target)
                                 .thenComparingInt(Unverified::partition));
-        for (Owed owed : status.owed()) {
+        for (PendingRepair owed : status.owed()) {
             NodeId target =
                     switch (owed.reason()) {
                         case MISSED_HINT -> owed.peer();
@@ -121,7 +121,7 @@ public final class RepairRoutes {
                 comparisons.exchanges().stream().map(RepairRoutes::pair).toList());
     }
 
-    private static NodeDocument.Exchange pair(PeerExchange exchange) {
+    private static NodeDocument.Exchange pair(PeerRepairStatus exchange) {
         String ending = exchange.lastEnding();
         return new NodeDocument.Exchange(
                 exchange.partition().value(),

@@ -1,9 +1,9 @@
 package coterie.http.admin;
 
 import coterie.replication.repair.AntiEntropyStatus;
-import coterie.replication.repair.PeerExchange;
+import coterie.replication.repair.PeerRepairStatus;
 import coterie.storage.HintCount;
-import coterie.storage.Owed;
+import coterie.storage.PendingRepair;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.function.Consumer;
@@ -16,7 +16,7 @@ public interface RepairStatus {
     List<HintCount> hints();
 
     /** With whom it has still to compare what. */
-    SortedSet<Owed> owed();
+    SortedSet<PendingRepair> owed();
 
     /** The node's wall clock, by which the ages of hints and of comparisons go. */
     long wallMillis();
@@ -42,7 +42,7 @@ public interface RepairStatus {
      * @param untrustedTrees the number of partitions whose trees are being rebuilt or waiting to be
      *     rebuilt
      */
-    record Comparisons(List<PeerExchange> exchanges, int trustedTrees, int untrustedTrees) {
+    record Comparisons(List<PeerRepairStatus> exchanges, int trustedTrees, int untrustedTrees) {
 
         /** Before any shard was asked. */
         static final Comparisons NONE = new Comparisons(List.of(), 0, 0);
@@ -55,7 +55,7 @@ public interface RepairStatus {
         /** When the pair was seen to be equal whose time is longest ago, or 0 where none was. */
         public long oldestVerifiedAtMillis() {
             return exchanges.stream()
-                    .mapToLong(PeerExchange::verifiedAtMillis)
+                    .mapToLong(PeerRepairStatus::verifiedAtMillis)
                     .filter(millis -> millis > 0)
                     .min()
                     .orElse(0);

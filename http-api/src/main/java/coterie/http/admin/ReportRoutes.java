@@ -1,19 +1,19 @@
 package coterie.http.admin;
 
 import coterie.advice.Advice;
-import coterie.advice.Tolerance;
-import coterie.console.LoadReport;
+import coterie.advice.FaultTolerance;
 import coterie.console.MemberReports;
-import coterie.console.MemberReports.Answer;
-import coterie.console.Safety;
+import coterie.console.MemberReports.MemberResponse;
+import coterie.console.SafetyAssessment;
 import coterie.console.SafetyReport;
 import coterie.console.StorageReport;
+import coterie.console.TrafficReport;
 import coterie.http.document.BucketsDocument;
 import coterie.http.document.BucketsDocument.Bucket;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Json;
 import coterie.http.edge.RequestTarget;
-import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.agreed.Credential;
 import coterie.replication.agreed.Grant;
 import coterie.replication.api.BucketProperties;
@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record ReportRoutes(ClusterView cluster, MemberReports reports, WorkerExecutor worker) {
 
-    private record NodeLoad(String id, String state, @Nullable LoadReport load) {}
+    private record NodeLoad(String id, String state, @Nullable TrafficReport load) {}
 
     private record NodeStorage(String id, String state, @Nullable StorageReport storage) {}
 
@@ -54,7 +54,7 @@ public record ReportRoutes(ClusterView cluster, MemberReports reports, WorkerExe
     private <T> void answer(
             HttpExchange exchange,
             MemberReports.Topic<T> topic,
-            Function<SortedMap<NodeId, Answer<T>>, Object> document) {
+            Function<SortedMap<NodeId, MemberResponse<T>>, Object> document) {
         reports.gather(
                 topic,
                 answers ->
@@ -75,11 +75,11 @@ public record ReportRoutes(ClusterView cluster, MemberReports reports, WorkerExe
         answer(
                 exchange,
                 SafetyReport.TOPIC,
-                answers -> Safety.of(cluster.ring(), copies(), answers));
+                answers -> SafetyAssessment.of(cluster.ring(), copies(), answers));
     }
 
     private SortedSet<Integer> copies() {
-        AgreedState agreed = cluster.agreed();
+        ClusterMetadata agreed = cluster.agreed();
         SortedSet<Integer> copies = new TreeSet<>(Set.of(BucketProperties.DEFAULT.n()));
         agreed.buckets().values().forEach(bucket -> copies.add(bucket.n()));
         if (agreed.strong().areInUse()) {
@@ -91,7 +91,7 @@ public record ReportRoutes(ClusterView cluster, MemberReports reports, WorkerExe
     public void load(HttpExchange exchange) {
         answer(
                 exchange,
-                LoadReport.TOPIC,
+                TrafficReport.TOPIC,
                 answers -> {
                     List<NodeLoad> nodes = new ArrayList<>();
                     answers.forEach((id, answer) ->
@@ -118,10 +118,11 @@ public record ReportRoutes(ClusterView cluster, MemberReports reports, WorkerExe
     /** The buckets that the caller may read. */
     public void buckets(HttpExchange exchange) {
         Credential caller = exchange.report().caller();
-        answer(exchange, OwnReports.BUCKETS, answers -> buckets(answers.values(), caller));
+        answer(exchange, LocalReports.BUCKETS, answers -> buckets(answers.values(), caller));
     }
 
-    private Object buckets(Collection<Answer<OwnReports.BucketNames>> answers, Credential caller) {
+    private Object buckets(
+            Collection<MemberResponse<LocalReports.BucketNames>> answers, Credential caller) {
         SortedSet<BucketName> buckets =
                 new TreeSet<>(
                         Comparator.comparing(BucketName::name).thenComparing(BucketName::strong));
@@ -130,8 +131,8 @@ public record ReportRoutes(ClusterView cluster, MemberReports reports, WorkerExe
                 .keySet()
                 .forEach(name -> buckets.add(new BucketName(name, false)));
         boolean isComplete = true;
-        for (Answer<OwnReports.BucketNames> answer : answers) {
-            OwnReports.BucketNames names = answer.report();
+        for (MemberResponse<LocalReports.BucketNames> answer : answers) {
+            LocalReports.BucketNames names = answer.report();
             isComplete &= names != null && names.complete();
             if (names != null) {
                 names.ordinary().forEach(name -> buckets.add(new BucketName(name, false)));
@@ -152,28 +153,28 @@ public record ReportRoutes(ClusterView cluster, MemberReports reports, WorkerExe
     }
 
     /** The default setting first, then those of the buckets that the caller may read. */
-    private List<Tolerance> settingsInUse(Credential caller) {
+    private List<FaultTolerance> settingsInUse(Credential caller) {
         int members = cluster.claimants();
         Stream<BucketProperties> configured =
                 cluster.agreed().buckets().entrySet().stream()
                         .filter(bucket -> caller.may(Grant.Role.READ, bucket.getKey()))
                         .map(Map.Entry::getValue);
         return Stream.concat(Stream.of(BucketProperties.DEFAULT), configured)
-                .map(bucket -> Tolerance.of(bucket, members))
+                .map(bucket -> FaultTolerance.of(bucket, members))
                 .toList();
     }
 
     public void advice(HttpExchange exchange, RequestTarget target) {
-        Advice.Wish wish = AdviceQuery.wish(target, cluster);
+        Advice.Goal wish = AdviceQuery.wish(target, cluster);
         Credential caller = exchange.report().caller();
         answer(
                 exchange,
-                OwnReports.SAMPLES,
+                LocalReports.SAMPLES,
                 answers ->
                         Advice.of(
                                 wish,
                                 answers.values().stream()
-                                        .map(Answer::report)
+                                        .map(MemberResponse::report)
                                         .filter(Objects::nonNull)
                                         .flatMap(Arrays::stream)
                                         .toList(),

@@ -3,16 +3,16 @@ package coterie.http.admin;
 import coterie.http.document.ChangeDocument;
 import coterie.http.document.PlanDocument;
 import coterie.http.edge.Json;
-import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.api.BucketProperties;
 import coterie.ring.Membership;
-import coterie.ring.Movement;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
+import coterie.ring.PendingRingChange;
+import coterie.ring.RebalancePlan;
 import coterie.ring.Ring;
 import coterie.ring.RingChange;
 import coterie.ring.Transfer;
-import coterie.ring.Undertaking;
 import coterie.storage.StorageStatistics;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +24,7 @@ final class RingPlan {
 
     /** The name of the step that the membership is at. */
     static String step(Membership membership) {
-        Undertaking inProgress = membership.undertaking();
+        PendingRingChange inProgress = membership.undertaking();
         return inProgress == null ? "settled" : Json.label(inProgress.step());
     }
 
@@ -38,16 +38,16 @@ final class RingPlan {
      */
     static PlanDocument of(
             RingChange change,
-            AgreedState before,
-            AgreedState after,
+            ClusterMetadata before,
+            ClusterMetadata after,
             NodeId self,
             List<StorageStatistics> storage) {
         Membership membership = after.membership();
-        Undertaking inProgress = membership.undertaking();
+        PendingRingChange inProgress = membership.undertaking();
         Ring from = inProgress == null ? before.membership().ring() : membership.ring();
         Ring to = inProgress == null ? membership.ring() : inProgress.next();
         int n = Math.min(BucketProperties.DEFAULT.n(), from.claimingMembers());
-        Movement movement = Movement.between(from, to, n);
+        RebalancePlan movement = RebalancePlan.between(from, to, n);
         int copies = movement.copies().size();
         return new PlanDocument(
                 membership.epoch().value(),
@@ -64,8 +64,8 @@ final class RingPlan {
     }
 
     /** A change that is being undone moves nothing: whoever had the partitions has them still. */
-    static PlanDocument ofCancelling(AgreedState before, AgreedState after) {
-        Undertaking undone = before.membership().undertaking();
+    static PlanDocument ofCancelling(ClusterMetadata before, ClusterMetadata after) {
+        PendingRingChange undone = before.membership().undertaking();
         ChangeDocument change = undone == null ? null : ChangeDocument.of(undone.change());
         Membership now = after.membership();
         return new PlanDocument(now.epoch().value(), change, step(now), true, null, List.of());

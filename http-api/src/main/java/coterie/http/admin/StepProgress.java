@@ -2,12 +2,12 @@ package coterie.http.admin;
 
 import coterie.http.document.ChangeDocument;
 import coterie.replication.message.TransferStatus;
-import coterie.ring.Arrival;
 import coterie.ring.Epoch;
+import coterie.ring.IncomingReplica;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;
-import coterie.ring.Undertaking;
-import coterie.ring.Undertaking.Step;
+import coterie.ring.PendingRingChange;
+import coterie.ring.PendingRingChange.Step;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
@@ -48,8 +48,9 @@ record StepProgress(
     }
 
     /** Of a step of which nobody has told yet. Both rings are walked. */
-    static StepProgress begun(Membership membership, Undertaking inProgress) {
-        List<Arrival> arrivals = Arrival.between(membership.ring(), inProgress.next());
+    static StepProgress begun(Membership membership, PendingRingChange inProgress) {
+        List<IncomingReplica> arrivals =
+                IncomingReplica.between(membership.ring(), inProgress.next());
         boolean copies = inProgress.step() == Step.BEGIN && !inProgress.isCancelled();
         return new StepProgress(
                 membership.epoch(),
@@ -61,7 +62,7 @@ record StepProgress(
     }
 
     private static SortedMap<NodeId, Need> needs(
-            Membership membership, Undertaking inProgress, List<Arrival> arrivals) {
+            Membership membership, PendingRingChange inProgress, List<IncomingReplica> arrivals) {
         SortedMap<NodeId, Need> needs = new TreeMap<>();
         if (inProgress.isCancelled()) {
             return needs;
@@ -70,7 +71,7 @@ record StepProgress(
         boolean isGivenUp = inProgress.change().givesUpDeparting();
         switch (inProgress.step()) {
             case BEGIN -> {
-                for (Arrival arrival : arrivals) {
+                for (IncomingReplica arrival : arrivals) {
                     arrival.sources(membership.ring())
                             .forEach(source -> needs.putIfAbsent(source, Need.COMPARE));
                     needs.put(arrival.node(), Need.COPY);

@@ -1,7 +1,7 @@
 package coterie.http.admin;
 
 import coterie.http.document.NodeDocument;
-import coterie.replication.agreed.StrongTerms;
+import coterie.replication.agreed.StrongKeyMetadata;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.cluster.ClusterView;
 import coterie.telemetry.Meters;
@@ -31,7 +31,7 @@ public record StrongGauges(ClusterView cluster, StrongKeys keys) {
     }
 
     NodeDocument.Strong document(MeterRegistry registry) {
-        StrongTerms terms = cluster.agreed().strong();
+        StrongKeyMetadata terms = cluster.agreed().strong();
         return new NodeDocument.Strong(
                 terms.areInUse(),
                 terms.copies(),

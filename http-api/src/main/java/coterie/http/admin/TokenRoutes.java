@@ -11,17 +11,17 @@ import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Json;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
-import coterie.http.edge.RequestRefused;
+import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
-import coterie.replication.agreed.AgreedState;
-import coterie.replication.agreed.Applied;
+import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.agreed.Command;
+import coterie.replication.agreed.CommandResult;
 import coterie.replication.agreed.Credential;
 import coterie.replication.agreed.Grant;
 import coterie.replication.cluster.ClusterView;
 import coterie.ring.Key;
+import coterie.security.AccessTokens;
 import coterie.security.TokenRotation;
-import coterie.security.Tokens;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * Handles {@code /v1/tokens}: access tokens and their roles, which are part of the cluster
  * metadata.
  */
-public record TokenRoutes(ClusterView cluster, Proposals proposals, AccessPolicy access) {
+public record TokenRoutes(ClusterView cluster, MetadataProposer proposals, AccessPolicy access) {
 
     private static final int MAX_BODY_BYTES = 4_096;
     private static final String SUBJECT = "the list of tokens";
@@ -93,9 +93,9 @@ public record TokenRoutes(ClusterView cluster, Proposals proposals, AccessPolicy
                         add(exchange, wished, null);
                         return;
                     }
-                    String token = Tokens.create(name);
+                    String token = AccessTokens.create(name);
                     exchange.afterBlocking(
-                            () -> Tokens.hash(token),
+                            () -> AccessTokens.hash(token),
                             hash ->
                                     add(
                                             exchange,
@@ -108,7 +108,7 @@ public record TokenRoutes(ClusterView cluster, Proposals proposals, AccessPolicy
     public static Credential credential(String name, JsonNode body) {
         int members = body.path("certificate").isBoolean() ? 2 : 1;
         if (!body.path("roles").isArray() || body.size() != members) {
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     "the body must have the array 'roles', may have the boolean 'certificate', and nothing else");
         }
         try {
@@ -120,7 +120,7 @@ public record TokenRoutes(ClusterView cluster, Proposals proposals, AccessPolicy
                             .map(role -> Grant.parse(role.asText()))
                             .toList());
         } catch (IllegalArgumentException e) {
-            throw RequestRefused.badRequest(String.valueOf(e.getMessage()));
+            throw RequestRejectedException.badRequest(String.valueOf(e.getMessage()));
         }
     }
 
@@ -145,9 +145,9 @@ public record TokenRoutes(ClusterView cluster, Proposals proposals, AccessPolicy
                             + Key.MAX_BUCKET_LENGTH
                             + " characters; create a token with a shorter name");
         }
-        String token = Tokens.create(next);
+        String token = AccessTokens.create(next);
         exchange.afterBlocking(
-                () -> new Credential(next, Tokens.hash(token), newest.grants()),
+                () -> new Credential(next, AccessTokens.hash(token), newest.grants()),
                 added ->
                         propose(
                                 exchange,
@@ -158,7 +158,7 @@ public record TokenRoutes(ClusterView cluster, Proposals proposals, AccessPolicy
     /** A rotation must not bring back roles that were revoked while it was in progress. */
     private void rotated(
             HttpExchange exchange,
-            AgreedState state,
+            ClusterMetadata state,
             Credential from,
             Credential added,
             String token) {
@@ -180,14 +180,15 @@ public record TokenRoutes(ClusterView cluster, Proposals proposals, AccessPolicy
 
     public void revoke(HttpExchange exchange, RequestTarget target) {
         String name = name(target);
-        AgreedState state = cluster.agreed();
+        ClusterMetadata state = cluster.agreed();
         List<Credential> all = TokenRotation.of(name, state);
         if (all.size() > 1) {
             // Revokes all of them or none, also for the last admin.
             for (Credential one : all) {
-                Applied applied = state.apply(new Command.RevokeCredential(one.name()));
+                CommandResult applied = state.apply(new Command.RevokeCredential(one.name()));
                 if (applied.rejected() != null) {
-                    throw new RequestRefused(Proposals.problem(applied.rejected()));
+                    throw new RequestRejectedException(
+                            MetadataProposer.problem(applied.rejected()));
                 }
                 state = applied.state();
             }
@@ -201,7 +202,8 @@ public record TokenRoutes(ClusterView cluster, Proposals proposals, AccessPolicy
         List<Credential> all = existing(name);
         if (all.size() == 1) {
             // Not a success: this node may not have heard of the rotation yet.
-            throw new RequestRefused(Problem.notFound("'" + name + "' has no previous token"));
+            throw new RequestRejectedException(
+                    Problem.notFound("'" + name + "' has no previous token"));
         }
         revokeFrom(exchange, name, all.getFirst().name(), 1);
     }
@@ -224,20 +226,21 @@ public record TokenRoutes(ClusterView cluster, Proposals proposals, AccessPolicy
     private List<Credential> existing(String name) {
         List<Credential> all = TokenRotation.of(name, cluster.agreed());
         if (all.isEmpty()) {
-            throw new RequestRefused(Problem.notFound("there is no token '" + name + "'"));
+            throw new RequestRejectedException(
+                    Problem.notFound("there is no token '" + name + "'"));
         }
         return all;
     }
 
-    private static RequestRefused conflict(String detail) {
-        return new RequestRefused(Problem.of(ProblemCode.CONFLICT, detail));
+    private static RequestRejectedException conflict(String detail) {
+        return new RequestRejectedException(Problem.of(ProblemCode.CONFLICT, detail));
     }
 
     private static String name(RequestTarget target) {
         target.parameters(Set.of());
         String name = target.path().split("/", -1)[3];
         if (!Key.isBucket(name) || name.equals(Authentication.ROOT.name())) {
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     "the name is '"
                             + name
                             + "', but must be 1 to "
@@ -248,7 +251,7 @@ public record TokenRoutes(ClusterView cluster, Proposals proposals, AccessPolicy
         return name;
     }
 
-    private void propose(HttpExchange exchange, Command command, Consumer<AgreedState> agreed) {
+    private void propose(HttpExchange exchange, Command command, Consumer<ClusterMetadata> agreed) {
         proposals.proposeOnceUpgraded(
                 exchange, command, HeaderValues.timeoutNanos(exchange.headers()), SUBJECT, agreed);
     }

@@ -7,30 +7,30 @@ import java.util.Locale;
  * requires.
  */
 public enum ApiOperation {
-    GET(Need.READ),
-    PUT(Need.WRITE),
-    DELETE(Need.WRITE),
-    LIST(Need.READ),
-    STRONG_GET(Need.READ),
-    STRONG_PUT(Need.WRITE),
-    STRONG_DELETE(Need.WRITE),
+    GET(RequiredRole.READ),
+    PUT(RequiredRole.WRITE),
+    DELETE(RequiredRole.WRITE),
+    LIST(RequiredRole.READ),
+    STRONG_GET(RequiredRole.READ),
+    STRONG_PUT(RequiredRole.WRITE),
+    STRONG_DELETE(RequiredRole.WRITE),
     /** Its route looks at each key, as does that of a snapshot. */
-    TRANSACTION(Need.ANY_ROLE),
-    SNAPSHOT(Need.ANY_ROLE),
+    TRANSACTION(RequiredRole.ANY_ROLE),
+    SNAPSHOT(RequiredRole.ANY_ROLE),
     /** Their route checks the role, since a lock's name need not be that of a bucket. */
-    LOCK(Need.ANY_ROLE),
-    LOCK_GET(Need.ANY_ROLE),
-    BUCKET_GET(Need.READ),
-    BUCKET_PUT(Need.ADMIN),
-    STATUS(Need.ANY_ROLE),
-    ADMIN(Need.ADMIN_OF_ALL),
-    OTHER(Need.NOTHING);
+    LOCK(RequiredRole.ANY_ROLE),
+    LOCK_GET(RequiredRole.ANY_ROLE),
+    BUCKET_GET(RequiredRole.READ),
+    BUCKET_PUT(RequiredRole.ADMIN),
+    STATUS(RequiredRole.ANY_ROLE),
+    ADMIN(RequiredRole.ADMIN_OF_ALL),
+    OTHER(RequiredRole.NOTHING);
 
     /**
      * The permission that an operation requires. {@code READ}, {@code WRITE} and {@code ADMIN} are
      * roles on the bucket in the path.
      */
-    enum Need {
+    enum RequiredRole {
         NOTHING,
         ANY_ROLE,
         READ,
@@ -39,18 +39,18 @@ public enum ApiOperation {
         ADMIN_OF_ALL
     }
 
-    private final Need need;
+    private final RequiredRole need;
 
-    ApiOperation(Need need) {
+    ApiOperation(RequiredRole need) {
         this.need = need;
     }
 
-    Need need() {
+    RequiredRole need() {
         return need;
     }
 
     boolean isAudited() {
-        return need == Need.ADMIN || need == Need.ADMIN_OF_ALL;
+        return need == RequiredRole.ADMIN || need == RequiredRole.ADMIN_OF_ALL;
     }
 
     String label() {

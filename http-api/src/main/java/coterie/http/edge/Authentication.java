@@ -5,9 +5,9 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import coterie.replication.agreed.Credential;
 import coterie.replication.agreed.Grant;
 import coterie.replication.cluster.ClusterView;
+import coterie.security.AccessTokens;
 import coterie.security.Secrets;
 import coterie.security.TokenRotation;
-import coterie.security.Tokens;
 import coterie.telemetry.Meters;
 import io.micrometer.core.instrument.Counter;
 import io.vertx.core.Vertx;
@@ -50,7 +50,7 @@ public final class Authentication {
     private final ClusterView cluster;
     private final Secrets rootTokens;
     private final WorkerExecutor hashing;
-    private final Tokens tokens = new Tokens();
+    private final AccessTokens tokens = new AccessTokens();
     private final Counter refusals;
     private final Cache<String, Integer> failures = byAddress(Duration.ofMinutes(1));
     private final Cache<String, Boolean> justGuessed = byAddress(BETWEEN_GUESSES);
@@ -91,7 +91,7 @@ public final class Authentication {
                 header.regionMatches(true, 0, BEARER, 0, BEARER.length())
                         ? header.substring(BEARER.length()).strip()
                         : "";
-        Credential named = all.get(Tokens.nameOf(token));
+        Credential named = all.get(AccessTokens.nameOf(token));
         if (rootTokens.include(token)) {
             known.accept(ROOT);
         } else if (named == null) {
@@ -110,7 +110,7 @@ public final class Authentication {
         Credential caller =
                 named != null && named.hash().isEmpty() ? named : all.get(Credential.ANONYMOUS);
         if (caller == null) {
-            throw new RequestRefused(
+            throw new RequestRejectedException(
                     unauthorized(
                             certified.isEmpty()
                                     ? "this cluster requires an access token: send Authorization: Bearer TOKEN"
@@ -145,13 +145,14 @@ public final class Authentication {
                         failure -> exchange.resume(() -> exchange.failed(failure)));
     }
 
-    private Tokens.Verdict judge(String address, Credential named, String token) {
-        Tokens.Verdict recalled = tokens.recall(named, token);
-        if (recalled != Tokens.Verdict.UNCHECKED || justGuessed.getIfPresent(address) != null) {
+    private AccessTokens.Verdict judge(String address, Credential named, String token) {
+        AccessTokens.Verdict recalled = tokens.recall(named, token);
+        if (recalled != AccessTokens.Verdict.UNCHECKED
+                || justGuessed.getIfPresent(address) != null) {
             return recalled;
         }
-        Tokens.Verdict verdict = tokens.check(named, token);
-        if (verdict == Tokens.Verdict.WRONG
+        AccessTokens.Verdict verdict = tokens.check(named, token);
+        if (verdict == AccessTokens.Verdict.WRONG
                 && failures.asMap().getOrDefault(address, 0) > MAX_DOUBLINGS) {
             justGuessed.put(address, true);
         }

@@ -48,7 +48,7 @@ public final class BodyReader {
     /**
      * Collects a small body.
      *
-     * @param whole takes it, and may throw {@link RequestRefused}
+     * @param whole takes it, and may throw {@link RequestRejectedException}
      */
     public static void read(HttpExchange exchange, int limitBytes, Consumer<byte[]> whole) {
         hold(

@@ -43,7 +43,7 @@ public record BrowserGuard(boolean localHostsOnly) {
     }
 
     /**
-     * @throws RequestRefused where the request may be another page's
+     * @throws RequestRejectedException where the request may be another page's
      */
     void check(HttpServerRequest request) {
         String site = request.getHeader(SITE);
@@ -98,7 +98,7 @@ public record BrowserGuard(boolean localHostsOnly) {
                 || host.endsWith(".internal");
     }
 
-    private static RequestRefused rejected(String detail) {
-        return new RequestRefused(Problem.of(ProblemCode.FORBIDDEN, detail));
+    private static RequestRejectedException rejected(String detail) {
+        return new RequestRejectedException(Problem.of(ProblemCode.FORBIDDEN, detail));
     }
 }

@@ -1,6 +1,6 @@
 package coterie.http.edge;
 
-import coterie.replication.vertx.PeerGuard;
+import coterie.replication.vertx.PeerAuthenticator;
 import io.micrometer.core.instrument.Counter;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
@@ -27,17 +27,17 @@ public final class ClientConnection {
 
     private final Channel channel;
     private final String address;
-    private final Clients.Share share;
+    private final ClientQuotas.Share share;
     private final Duration slowTimeout;
     private @Nullable Problem rejection;
     private final Counter cutOff;
-    private final HeldHeads heads;
+    private final HeaderMemoryLimiter heads;
     private @Nullable String certified;
 
     ClientConnection(
             Channel channel,
             String address,
-            Clients.Share share,
+            ClientQuotas.Share share,
             Duration slowTimeout,
             Counter cutOff) {
         this.channel = channel;
@@ -45,7 +45,7 @@ public final class ClientConnection {
         this.share = share;
         this.slowTimeout = slowTimeout;
         this.cutOff = cutOff;
-        this.heads = new HeldHeads(channel, share.heads(), slowTimeout, this::cutOff);
+        this.heads = new HeaderMemoryLimiter(channel, share.heads(), slowTimeout, this::cutOff);
     }
 
     void attach() {
@@ -59,7 +59,7 @@ public final class ClientConnection {
 
     /** Nothing was read yet. */
     void begins() {
-        HeldFrames.attach(channel, heads::heldBelow);
+        PartialFrameCounter.attach(channel, heads::heldBelow);
     }
 
     /** The handshake of TLS, if there is one, is over. */
@@ -109,7 +109,7 @@ public final class ClientConnection {
         return address;
     }
 
-    Clients.Share share() {
+    ClientQuotas.Share share() {
         return share;
     }
 
@@ -129,7 +129,7 @@ public final class ClientConnection {
                 certified =
                         tls == null
                                 ? ""
-                                : PeerGuard.commonNameOf(
+                                : PeerAuthenticator.commonNameOf(
                                         (X509Certificate)
                                                 tls.engine().getSession().getPeerCertificates()[0]);
             } catch (SSLPeerUnverifiedException _) {

@@ -2,9 +2,9 @@ package coterie.http.edge;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import coterie.replication.agreed.AgreedState;
-import coterie.replication.agreed.StrongTerms;
-import coterie.replication.api.Trace;
+import coterie.replication.agreed.ClusterMetadata;
+import coterie.replication.agreed.StrongKeyMetadata;
+import coterie.replication.api.RequestTrace;
 import coterie.replication.cluster.ClusterView;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -26,12 +26,12 @@ record Explanation(Key key, @Nullable Integer n, boolean isStrong) {
 
     private static final int MAX_FALLBACKS = 9;
 
-    String toJson(ClusterView cluster, List<Trace.Step> steps) {
+    String toJson(ClusterView cluster, List<RequestTrace.Step> steps) {
         Ring ring = cluster.ring();
-        AgreedState agreed = cluster.agreed();
+        ClusterMetadata agreed = cluster.agreed();
         int own =
                 isStrong
-                        ? Math.max(agreed.strong().copies(), StrongTerms.DEFAULT_COPIES)
+                        ? Math.max(agreed.strong().copies(), StrongKeyMetadata.DEFAULT_COPIES)
                         : agreed.bucket(key.bucket()).n();
         PartitionId partition = ring.partitioner().of(key);
         PreferenceList list =
@@ -50,7 +50,7 @@ record Explanation(Key key, @Nullable Integer n, boolean isStrong) {
         return new String(Json.bytes(document), UTF_8);
     }
 
-    private static Map<String, Object> document(Trace.Step step) {
+    private static Map<String, Object> document(RequestTrace.Step step) {
         Map<String, Object> document = new LinkedHashMap<>();
         document.put("atMicros", step.atNanos() / 1_000);
         document.put("from", step.from().value());

@@ -39,8 +39,8 @@ public final class Framing {
     }
 
     /**
-     * @throws RequestRefused where a proxy might see the body end elsewhere (RFC 9112, §6.3), or
-     *     the client expects what is unknown here (RFC 9110, §10.1.1)
+     * @throws RequestRejectedException where a proxy might see the body end elsewhere (RFC 9112,
+     *     §6.3), or the client expects what is unknown here (RFC 9110, §10.1.1)
      */
     void check(ClientConnection client) {
         if (request.headers().contains(HttpHeaders.TRANSFER_ENCODING)) {
@@ -52,12 +52,12 @@ public final class Framing {
                         Problem.badRequest(
                                 "Transfer-Encoding is '" + codings + "', but must be chunked");
                 client.condemn(unclear);
-                throw new RequestRefused(unclear);
+                throw new RequestRejectedException(unclear);
             }
         }
         String expectation = expectation();
         if (expectation != null && !expectsContinue()) {
-            throw new RequestRefused(
+            throw new RequestRejectedException(
                     Problem.of(
                             ProblemCode.EXPECTATION_FAILED,
                             "Expect is '" + expectation + "', but must be 100-continue"));

@@ -22,7 +22,7 @@ public final class HeaderValues {
     /**
      * After how long the request fails.
      *
-     * @throws RequestRefused where that is out of range
+     * @throws RequestRejectedException where that is out of range
      */
     public static long timeoutNanos(MultiMap headers) {
         String timeout = only(headers, TIMEOUT_MS);
@@ -31,7 +31,7 @@ public final class HeaderValues {
                         ? DEFAULT_TIMEOUT_MS
                         : number(TIMEOUT_MS, timeout, "1 to " + MAX_TIMEOUT_MS);
         if (millis < 1 || millis > MAX_TIMEOUT_MS) {
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     TIMEOUT_MS + " is " + timeout + ", but must be from 1 to " + MAX_TIMEOUT_MS);
         }
         return TimeUnit.MILLISECONDS.toNanos(millis);
@@ -44,7 +44,7 @@ public final class HeaderValues {
     public static @Nullable String only(MultiMap headers, CharSequence name) {
         String text = headers.get(name);
         if (text != null && headers.getAll(name).size() > 1) {
-            throw RequestRefused.badRequest(name + " is given more than once");
+            throw RequestRejectedException.badRequest(name + " is given more than once");
         }
         return text;
     }
@@ -66,8 +66,9 @@ public final class HeaderValues {
         return negative ? -value : value;
     }
 
-    public static RequestRefused oneOf(CharSequence header, String text, String allowed) {
-        return RequestRefused.badRequest(header + " is '" + text + "', but must be " + allowed);
+    public static RequestRejectedException oneOf(CharSequence header, String text, String allowed) {
+        return RequestRejectedException.badRequest(
+                header + " is '" + text + "', but must be " + allowed);
     }
 
     /** Whether {@code If-None-Match} says that the client has what the tag names. */

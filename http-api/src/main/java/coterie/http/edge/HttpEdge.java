@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An HTTP server's connection handling, limits and authentication. Requests pass the {@link
- * Reception} on their way to the endpoints that an API adds to {@link #routes}.
+ * RequestFilter} on their way to the endpoints that an API adds to {@link #routes}.
  *
  * <p>One instance serves every event loop.
  */
@@ -55,11 +55,11 @@ public final class HttpEdge {
     private static final int MAX_STREAMS = 128;
 
     private final RequestMeter meter;
-    private final RequestReport.Audience audience;
-    private final Clients clients;
+    private final RequestTelemetry.Sinks audience;
+    private final ClientQuotas clients;
     private final Vertx vertx;
     private final Duration idleTimeout;
-    private final Routes routes;
+    private final RouterBuilder routes;
 
     /**
      * @param vertx whose event loops serve the requests
@@ -80,13 +80,13 @@ public final class HttpEdge {
         this.idleTimeout = limits.idleTimeout();
         this.meter = new RequestMeter(meters);
         this.audience =
-                new RequestReport.Audience(meter, cluster, spans, new UnknownHeaders(headers));
-        this.clients = new Clients(limits, maxValueBytes, meters);
-        Reception reception =
-                new Reception(
+                new RequestTelemetry.Sinks(meter, cluster, spans, new UnknownHeaders(headers));
+        this.clients = new ClientQuotas(limits, maxValueBytes, meters);
+        RequestFilter reception =
+                new RequestFilter(
                         new BrowserGuard(access.localHostsOnly()),
                         new Authentication(vertx, cluster, access.rootTokens(), meters));
-        this.routes = new Routes(vertx, audience, reception);
+        this.routes = new RouterBuilder(vertx, audience, reception);
     }
 
     /**
@@ -151,7 +151,7 @@ public final class HttpEdge {
     }
 
     /** Where an API adds its paths, before any server is bound. */
-    public Routes routes() {
+    public RouterBuilder routes() {
         return routes;
     }
 

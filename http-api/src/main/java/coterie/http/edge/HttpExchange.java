@@ -51,7 +51,7 @@ public final class HttpExchange implements Completable<Void> {
     private final HttpServerResponse response;
     private final ContextInternal context;
     private final RequestMeter meter;
-    private final RequestReport report;
+    private final RequestTelemetry report;
     private final ClientConnection client;
     private final Framing framing;
     private final boolean head;
@@ -61,14 +61,14 @@ public final class HttpExchange implements Completable<Void> {
     private long leavingBytes;
 
     HttpExchange(
-            HttpServerRequest request, ApiOperation operation, RequestReport.Audience audience) {
+            HttpServerRequest request, ApiOperation operation, RequestTelemetry.Sinks audience) {
         this.request = request;
         this.response = request.response();
         this.context = ((HttpServerRequestInternal) request).context();
         this.meter = audience.meter();
         this.client = ClientConnection.beginning(request);
         this.framing = new Framing(request, context);
-        this.report = new RequestReport(audience, request, operation);
+        this.report = new RequestTelemetry(audience, request, operation);
         this.head = request.method().equals(HttpMethod.HEAD);
     }
 
@@ -100,19 +100,19 @@ public final class HttpExchange implements Completable<Void> {
         return framing;
     }
 
-    public RequestReport report() {
+    public RequestTelemetry report() {
         return report;
     }
 
     /**
      * Counts the request among those in flight until it is answered.
      *
-     * @throws RequestRefused where they are too many
+     * @throws RequestRejectedException where they are too many
      */
     void takePlace() {
         Problem rejection = client.share().requests().tryTake(1);
         if (rejection != null) {
-            throw new RequestRefused(rejection);
+            throw new RequestRejectedException(rejection);
         }
         hasPlace = true;
     }
@@ -157,7 +157,7 @@ public final class HttpExchange implements Completable<Void> {
             onLoop(task);
             return;
         }
-        Allowance answers = client.share().bytesOut();
+        Quota answers = client.share().bytesOut();
         Problem rejection = answers.tryTake(0);
         if (rejection != null) {
             onLoop(() -> problem(rejection));
@@ -184,7 +184,7 @@ public final class HttpExchange implements Completable<Void> {
 
     /** The request is rejected, or the node itself failed on it. */
     public void failed(Throwable failure) {
-        if (failure instanceof RequestRefused rejected) {
+        if (failure instanceof RequestRejectedException rejected) {
             problem(rejected.problem());
             return;
         }

@@ -49,7 +49,7 @@ public final class Json {
     /**
      * The object that the bytes are, all of them.
      *
-     * @throws RequestRefused where they are none, or name a member twice
+     * @throws RequestRejectedException where they are none, or name a member twice
      */
     public static JsonNode object(byte[] bytes) {
         JsonNode read;
@@ -59,7 +59,7 @@ public final class Json {
             throw notJson(e);
         }
         if (!read.isObject()) {
-            throw RequestRefused.badRequest("the body must be a JSON object");
+            throw RequestRejectedException.badRequest("the body must be a JSON object");
         }
         return read;
     }
@@ -70,9 +70,9 @@ public final class Json {
     }
 
     /** Why a body is rejected that the parser could not read. */
-    public static RequestRefused notJson(IOException e) {
+    public static RequestRejectedException notJson(IOException e) {
         String why = e instanceof JsonProcessingException json ? json.getOriginalMessage() : "";
-        return RequestRefused.badRequest(
+        return RequestRejectedException.badRequest(
                 "the body is not JSON: " + SOURCE.matcher(why).replaceAll("$1"));
     }
 

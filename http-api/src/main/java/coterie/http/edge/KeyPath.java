@@ -13,7 +13,7 @@ public final class KeyPath {
     /**
      * The bucket that a path like {@code /v1/kv/{bucket}} names.
      *
-     * @throws RequestRefused where it breaks the rules
+     * @throws RequestRejectedException where it breaks the rules
      */
     public static String bucket(String path) {
         return bucket(path, bucketStart(path), path.length());
@@ -22,19 +22,19 @@ public final class KeyPath {
     /**
      * The key that a path like {@code /v1/kv/{bucket}/{key}} names, decoded once.
      *
-     * @throws RequestRefused where bucket or key break their rules
+     * @throws RequestRejectedException where bucket or key break their rules
      */
     public static Key key(String path) {
         int start = bucketStart(path);
         int slash = path.indexOf('/', start);
         String bucket = bucket(path, start, slash);
-        byte[] key = PercentText.decodeTarget(path, slash + 1, path.length(), "the key");
+        byte[] key = PercentEncoding.decodeTarget(path, slash + 1, path.length(), "the key");
         if (key.length == 0) {
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     "the key is empty: 1 to " + Key.MAX_KEY_BYTES + " bytes are allowed");
         }
         if (key.length > Key.MAX_KEY_BYTES) {
-            throw new RequestRefused(
+            throw new RequestRejectedException(
                     tooLong("a key of " + key.length + " bytes", Key.MAX_KEY_BYTES));
         }
         return Key.of(bucket, key);
@@ -54,7 +54,7 @@ public final class KeyPath {
     /**
      * The bucket's name in a part of a path.
      *
-     * @throws RequestRefused where it breaks the rules
+     * @throws RequestRejectedException where it breaks the rules
      */
     public static String bucket(String path, int from, int to) {
         String raw = path.substring(from, to);
@@ -62,10 +62,10 @@ public final class KeyPath {
                 raw.indexOf('%') < 0
                         ? raw
                         : new String(
-                                PercentText.decodeTarget(raw, 0, raw.length(), "the bucket"),
+                                PercentEncoding.decodeTarget(raw, 0, raw.length(), "the bucket"),
                                 StandardCharsets.ISO_8859_1);
         if (!Key.isBucket(bucket)) {
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     "bucket '"
                             + bucket
                             + "' is not 1 to "

@@ -71,7 +71,7 @@ public record Problem(
 
     /** With the members that name a key. */
     public Problem about(Key key) {
-        return with("bucket", key.bucket()).with("key", PercentText.encode(key.bytes()));
+        return with("bucket", key.bucket()).with("key", PercentEncoding.encode(key.bytes()));
     }
 
     /** With a further clause at the end of its detail. */

@@ -1,6 +1,6 @@
 package coterie.http.edge;
 
-import coterie.console.LoadReport;
+import coterie.console.TrafficReport;
 import coterie.replication.api.Failure;
 import coterie.telemetry.Meters;
 import io.micrometer.core.instrument.Counter;
@@ -152,12 +152,12 @@ public final class RequestMeter {
     }
 
     /** The reads and writes of keys since the start. */
-    public LoadReport load(Duration uptime) {
+    public TrafficReport load(Duration uptime) {
         SortedMap<Double, Long> within = new TreeMap<>();
         long reads = count(READS, within);
         long writes = count(WRITES, within);
         ProcessHandle process = ProcessHandle.current();
-        return new LoadReport(
+        return new TrafficReport(
                 uptime.toMillis(),
                 process.pid(),
                 process.info().totalCpuDuration().orElse(Duration.ZERO).toMillis(),
@@ -166,7 +166,7 @@ public final class RequestMeter {
                 (long) quorumFailures.count(),
                 (long) overloaded.count(),
                 within.entrySet().stream()
-                        .map(one -> new LoadReport.Within(one.getKey(), one.getValue()))
+                        .map(one -> new TrafficReport.Within(one.getKey(), one.getValue()))
                         .toList());
     }
 

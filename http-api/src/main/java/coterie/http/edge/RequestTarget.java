@@ -32,7 +32,8 @@ public record RequestTarget(String path, String query) {
      * most HTTP libraries write it.
      *
      * @param known the names that are allowed
-     * @throws RequestRefused where a name is not known or given twice, or an escape is malformed
+     * @throws RequestRejectedException where a name is not known or given twice, or an escape is
+     *     malformed
      */
     public Map<String, byte[]> parameters(Set<String> known) {
         if (query.isEmpty()) {
@@ -47,10 +48,11 @@ public record RequestTarget(String path, String query) {
             int end = equals < 0 ? part.length() : equals;
             String name =
                     new String(
-                            PercentText.decodeTarget(part, 0, end, "the query's '" + part + "'"),
+                            PercentEncoding.decodeTarget(
+                                    part, 0, end, "the query's '" + part + "'"),
                             StandardCharsets.UTF_8);
             if (!known.contains(name)) {
-                throw RequestRefused.badRequest(
+                throw RequestRejectedException.badRequest(
                         "query parameter '"
                                 + name
                                 + "' is unknown here; allowed: "
@@ -60,9 +62,11 @@ public record RequestTarget(String path, String query) {
             }
             int from = Math.min(end + 1, part.length());
             byte[] value =
-                    PercentText.decodeTarget(part, from, part.length(), "query parameter " + name);
+                    PercentEncoding.decodeTarget(
+                            part, from, part.length(), "query parameter " + name);
             if (parameters.put(name, value) != null) {
-                throw RequestRefused.badRequest("query parameter '" + name + "' is given twice");
+                throw RequestRejectedException.badRequest(
+                        "query parameter '" + name + "' is given twice");
             }
         }
         return parameters;

@@ -1,6 +1,6 @@
 package coterie.http.edge;
 
-import coterie.text.Nearest;
+import coterie.text.NameSuggester;
 import io.vertx.core.MultiMap;
 import java.util.HashSet;
 import java.util.List;
@@ -40,7 +40,7 @@ final class UnknownHeaders {
         this.known =
                 Stream.concat(
                                 ofRoutes.stream(),
-                                Stream.of(RequestReport.EXPLAIN, BrowserGuard.CONSOLE))
+                                Stream.of(RequestTelemetry.EXPLAIN, BrowserGuard.CONSOLE))
                         .map(name -> name.toString().toLowerCase(Locale.ROOT))
                         .toList();
     }
@@ -76,7 +76,7 @@ final class UnknownHeaders {
             LOG.warn(
                     "ignoring the unknown request header '{}'; the nearest known one is '{}'",
                     name,
-                    Nearest.to(name, known));
+                    NameSuggester.to(name, known));
         }
     }
 }

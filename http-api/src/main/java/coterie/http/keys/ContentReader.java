@@ -2,7 +2,7 @@ package coterie.http.keys;
 
 import coterie.http.edge.BodyReader;
 import coterie.http.edge.HttpExchange;
-import coterie.http.edge.RequestRefused;
+import coterie.http.edge.RequestRejectedException;
 import coterie.storage.version.Content;
 import io.vertx.core.http.HttpHeaders;
 import java.util.function.BiConsumer;
@@ -23,7 +23,7 @@ public final class ContentReader {
      * Reads the value that a request brings.
      *
      * @param whole takes it, with its body, which is to be released once the value is dealt with
-     * @throws RequestRefused where its headers say that it is not stored as it comes
+     * @throws RequestRejectedException where its headers say that it is not stored as it comes
      */
     void read(HttpExchange exchange, BiConsumer<Content, BodyReader> whole) {
         String contentType = contentType(exchange);
@@ -36,13 +36,13 @@ public final class ContentReader {
     private static String contentType(HttpExchange exchange) {
         String encoding = exchange.headers().get(HttpHeaders.CONTENT_ENCODING);
         if (encoding != null && !encoding.equalsIgnoreCase("identity")) {
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     "Content-Encoding is '"
                             + encoding
                             + "', but values are stored unchanged: only identity is allowed");
         }
         if (exchange.headers().contains(HttpHeaders.CONTENT_RANGE)) {
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     "Content-Range is not supported: a value is always written whole");
         }
         String type = exchange.headers().get(HttpHeaders.CONTENT_TYPE);
@@ -50,7 +50,7 @@ public final class ContentReader {
             return DEFAULT_CONTENT_TYPE;
         }
         if (type.length() > MAX_CONTENT_TYPE_LENGTH) {
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     "Content-Type has "
                             + type.length()
                             + " characters, but at most "

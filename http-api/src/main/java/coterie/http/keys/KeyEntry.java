@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import coterie.http.edge.Json;
-import coterie.http.edge.PercentText;
-import coterie.http.edge.RequestRefused;
+import coterie.http.edge.PercentEncoding;
+import coterie.http.edge.RequestRejectedException;
 import coterie.replication.api.TransactionRequest.Part;
 import coterie.replication.register.Condition;
 import coterie.replication.register.Version;
@@ -58,7 +58,7 @@ final class KeyEntry {
     /**
      * Reads the entry at which the parser stands.
      *
-     * @throws RequestRefused naming what is wrong with it
+     * @throws RequestRejectedException naming what is wrong with it
      */
     Part read(JsonParser parser, byte[] body) throws IOException {
         if (parser.currentToken() != JsonToken.START_OBJECT) {
@@ -111,7 +111,7 @@ final class KeyEntry {
             throw wrong("has a key with an unpaired surrogate");
         }
         byte[] bytes =
-                PercentText.decodeText(key.getBytes(UTF_8), "the key of keys[" + index + "]");
+                PercentEncoding.decodeText(key.getBytes(UTF_8), "the key of keys[" + index + "]");
         if (bytes.length == 0 || bytes.length > Key.MAX_KEY_BYTES) {
             throw wrong("key", key, "1 to " + Key.MAX_KEY_BYTES + " bytes, not " + bytes.length);
         }
@@ -183,11 +183,11 @@ final class KeyEntry {
                 + "'";
     }
 
-    private RequestRefused wrong(String name, String given, String rule) {
+    private RequestRejectedException wrong(String name, String given, String rule) {
         return wrong("has " + shown(given) + " as " + name + ", which must be " + rule);
     }
 
-    private RequestRefused wrong(String what) {
-        return RequestRefused.badRequest("keys[" + index + "] " + what);
+    private RequestRejectedException wrong(String what) {
+        return RequestRejectedException.badRequest("keys[" + index + "] " + what);
     }
 }

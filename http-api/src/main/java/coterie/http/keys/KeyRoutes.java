@@ -6,14 +6,14 @@ import coterie.http.edge.HttpExchange;
 import coterie.http.edge.KeyPath;
 import coterie.http.edge.Problem;
 import coterie.http.edge.RequestMeter;
-import coterie.http.edge.RequestRefused;
+import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
-import coterie.replication.api.Count;
 import coterie.replication.api.Failure;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.KeyValueStore;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.cluster.ClusterView;
 import coterie.ring.Key;
@@ -100,7 +100,7 @@ public final class KeyRoutes {
                 return member.id();
             }
         }
-        throw new RequestRefused(
+        throw new RequestRejectedException(
                 Problem.notFound("there is no member '" + name + "' in this cluster"));
     }
 
@@ -111,7 +111,8 @@ public final class KeyRoutes {
         }
         switch (outcome) {
             case ReadOutcome.Read read ->
-                    ReadAnswer.write(exchange, key, read, cluster.agreed().strong().areInUse());
+                    ReadResponseWriter.write(
+                            exchange, key, read, cluster.agreed().strong().areInUse());
             case Failure failure -> exchange.problem(problem(key, asked, failure, false));
         }
     }
@@ -174,11 +175,11 @@ public final class KeyRoutes {
                 exchange.header(
                         RequestHeaders.CONTEXT,
                         ContextTokens.encode(key, written.context(), written.latestMillis()));
-                ReadAnswer.evidence(exchange, written.evidence());
+                ReadResponseWriter.evidence(exchange, written.evidence());
                 exchange.end(204);
             }
             case WriteOutcome.Refused rejected ->
-                    exchange.problem(Failures.problem(rejected.reason()));
+                    exchange.problem(FailureMapper.problem(rejected.reason()));
             case Failure failure -> {
                 meter.writeFailed(failure);
                 exchange.problem(problem(key, asked, failure, true));
@@ -188,13 +189,13 @@ public final class KeyRoutes {
 
     private Problem problem(Key key, RequestHeaders asked, Failure failure, boolean isWrite) {
         if (!asked.isSession()) {
-            Problem problem = Failures.problem(failure, isWrite);
+            Problem problem = FailureMapper.problem(failure, isWrite);
             return failure instanceof Failure.QuorumNotMet missed && missed.required() > 1
                     ? problem.advising("a lower " + (isWrite ? "W" : "R") + " may succeed")
                     : problem;
         }
         int n = Math.min(cluster.agreed().bucket(key.bucket()).n(), cluster.claimants());
-        return Failures.ofSession(failure, Count.Word.QUORUM.of(n), isWrite);
+        return FailureMapper.ofSession(failure, ReplicaCount.Word.QUORUM.of(n), isWrite);
     }
 
     private RequestHeaders headers(HttpExchange exchange, Key key, RequestKind kind) {
@@ -219,7 +220,7 @@ public final class KeyRoutes {
         try {
             return ContextTokens.decode(key, token);
         } catch (IllegalArgumentException e) {
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     "Coterie-Context "
                             + e.getMessage()
                             + "; send the context of a response for the same bucket and key");
@@ -230,7 +231,7 @@ public final class KeyRoutes {
         boolean matches = exchange.headers().contains(HttpHeaders.IF_MATCH);
         if (matches || exchange.headers().contains(HttpHeaders.IF_NONE_MATCH)) {
             String name = matches ? "If-Match" : "If-None-Match";
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     name
                             + " is '"
                             + exchange.headers().get(name)

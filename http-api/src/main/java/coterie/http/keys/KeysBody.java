@@ -6,7 +6,7 @@ import coterie.http.edge.BodyReader;
 import coterie.http.edge.Json;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
-import coterie.http.edge.RequestRefused;
+import coterie.http.edge.RequestRejectedException;
 import coterie.replication.api.TransactionRequest;
 import coterie.replication.api.TransactionRequest.Part;
 import coterie.ring.Key;
@@ -26,7 +26,7 @@ final class KeysBody {
     /**
      * The parts of a transaction, in the order of the body.
      *
-     * @throws RequestRefused naming the entry that is wrong
+     * @throws RequestRejectedException naming the entry that is wrong
      */
     static List<Part> parts(byte[] body, int maxValueBytes) {
         List<Part> parts = read(body, KeyEntry.OF_TRANSACTION);
@@ -34,14 +34,15 @@ final class KeysBody {
         for (Part part : parts) {
             int bytes = part.next() == null ? 0 : part.next().sizeBytes();
             if (bytes > maxValueBytes) {
-                throw new RequestRefused(
+                throw new RequestRejectedException(
                         BodyReader.tooLarge("the value of '" + part.key() + "'", maxValueBytes)
                                 .about(part.key()));
             }
             all += bytes;
         }
         if (all > TransactionRequest.MAX_BYTES) {
-            throw new RequestRefused(tooLarge("the new values", TransactionRequest.MAX_BYTES));
+            throw new RequestRejectedException(
+                    tooLarge("the new values", TransactionRequest.MAX_BYTES));
         }
         return parts;
     }
@@ -63,7 +64,8 @@ final class KeysBody {
             // The parser also takes UTF-16, and knows no offsets then.
             if (parser.nextToken() != JsonToken.START_OBJECT
                     || parser.currentTokenLocation().getByteOffset() < 0) {
-                throw RequestRefused.badRequest("the body must be a JSON object in UTF-8");
+                throw RequestRejectedException.badRequest(
+                        "the body must be a JSON object in UTF-8");
             }
             List<Part> parts = List.of();
             while (parser.nextToken() == JsonToken.FIELD_NAME) {
@@ -71,7 +73,7 @@ final class KeysBody {
                 if (!name.equals("keys")
                         || !parts.isEmpty()
                         || parser.nextToken() != JsonToken.START_ARRAY) {
-                    throw RequestRefused.badRequest(
+                    throw RequestRejectedException.badRequest(
                             "the body has '"
                                     + name
                                     + "', but must have one array 'keys' and nothing else");
@@ -79,7 +81,7 @@ final class KeysBody {
                 parts = entries(parser, body, members);
             }
             if (parser.nextToken() != null) {
-                throw RequestRefused.badRequest(
+                throw RequestRejectedException.badRequest(
                         "the body is not JSON: unexpected text follows the object");
             }
             if (parts.isEmpty()) {
@@ -102,7 +104,7 @@ final class KeysBody {
             }
             Part part = new KeyEntry(count, members).read(parser, body);
             if (parts.put(part.key(), part) != null) {
-                throw RequestRefused.badRequest(
+                throw RequestRejectedException.badRequest(
                         "keys["
                                 + count
                                 + "] repeats '"
@@ -116,13 +118,13 @@ final class KeysBody {
         return List.copyOf(parts.values());
     }
 
-    private static RequestRefused wrongCount(int count) {
+    private static RequestRejectedException wrongCount(int count) {
         String detail =
                 "the body names "
                         + count
                         + " keys, but must name 1 to "
                         + TransactionRequest.MAX_KEYS;
-        return new RequestRefused(
+        return new RequestRejectedException(
                 Problem.badRequest(detail).with("limit", TransactionRequest.MAX_KEYS));
     }
 }

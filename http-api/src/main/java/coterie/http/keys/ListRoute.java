@@ -3,14 +3,14 @@ package coterie.http.keys;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.KeyPath;
 import coterie.http.edge.Numbers;
-import coterie.http.edge.PercentText;
-import coterie.http.edge.RequestRefused;
+import coterie.http.edge.PercentEncoding;
+import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
-import coterie.replication.api.Count;
 import coterie.replication.api.Failure;
 import coterie.replication.api.KeyValueStore;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
+import coterie.replication.api.ReplicaCount;
 import coterie.replication.cluster.ClusterView;
 import coterie.ring.Key;
 import java.nio.charset.StandardCharsets;
@@ -62,7 +62,7 @@ public final class ListRoute {
             HttpExchange exchange,
             RequestTarget target,
             String bucket,
-            @Nullable Count r,
+            @Nullable ReplicaCount r,
             long timeoutNanos,
             BiConsumer<ListRequest, Consumer<ListOutcome>> keys) {
         Map<String, byte[]> parameters = target.parameters(PARAMETERS);
@@ -75,8 +75,8 @@ public final class ListRoute {
                         Math.min(maxKeys, limit(parameters.get("limit"))),
                         r,
                         timeoutNanos);
-        exchange.header(ReadAnswer.COORDINATOR, cluster.self().value())
-                .header(ReadAnswer.EPOCH, cluster.ring().epoch().toString());
+        exchange.header(ReadResponseWriter.COORDINATOR, cluster.self().value())
+                .header(ReadResponseWriter.EPOCH, cluster.ring().epoch().toString());
         keys.accept(request, outcome -> exchange.onLoop(() -> answer(exchange, outcome)));
     }
 
@@ -85,9 +85,9 @@ public final class ListRoute {
         if (text == null) {
             return null;
         }
-        byte[] key = PercentText.decodeText(text, "query parameter " + name);
+        byte[] key = PercentEncoding.decodeText(text, "query parameter " + name);
         if (key.length > Key.MAX_KEY_BYTES) {
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     "query parameter "
                             + name
                             + " has "
@@ -105,7 +105,7 @@ public final class ListRoute {
         String given = new String(text, StandardCharsets.UTF_8);
         int limit = Numbers.positive(given);
         if (limit < 1 || limit > ListRequest.MAX_LIMIT) {
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     "query parameter limit is '"
                             + given
                             + "', but must be a number from 1 to "
@@ -118,14 +118,14 @@ public final class ListRoute {
         switch (outcome) {
             case ListOutcome.Listed listed -> {
                 Map<String, Object> document = new LinkedHashMap<>();
-                document.put("keys", listed.keys().stream().map(PercentText::encode).toList());
+                document.put("keys", listed.keys().stream().map(PercentEncoding::encode).toList());
                 byte[] next = listed.next();
                 if (next != null) {
-                    document.put("next", PercentText.encode(next));
+                    document.put("next", PercentEncoding.encode(next));
                 }
                 exchange.json(200, document);
             }
-            case Failure failure -> exchange.problem(Failures.problem(failure, false));
+            case Failure failure -> exchange.problem(FailureMapper.problem(failure, false));
         }
     }
 }

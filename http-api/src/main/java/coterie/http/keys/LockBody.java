@@ -3,7 +3,7 @@ package coterie.http.keys;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import coterie.http.edge.Json;
-import coterie.http.edge.RequestRefused;
+import coterie.http.edge.RequestRejectedException;
 import coterie.replication.lock.LockName;
 import coterie.replication.lock.LockRequest.Take;
 import coterie.text.Quantities;
@@ -25,7 +25,7 @@ final class LockBody {
     /**
      * The wish to take a lock.
      *
-     * @throws RequestRefused naming what is wrong with it
+     * @throws RequestRejectedException naming what is wrong with it
      */
     static Take take(LockName name, byte[] body) {
         JsonNode document = document(body, List.of("owner", "ttl", "wait"));
@@ -39,7 +39,7 @@ final class LockBody {
     /**
      * The token that is to be renewed.
      *
-     * @throws RequestRefused where there is none
+     * @throws RequestRejectedException where there is none
      */
     static long token(byte[] body) {
         JsonNode token = document(body, List.of("token")).get("token");
@@ -58,8 +58,8 @@ final class LockBody {
         return Long.parseLong(text);
     }
 
-    private static RequestRefused noToken(String given) {
-        return RequestRefused.badRequest(
+    private static RequestRejectedException noToken(String given) {
+        return RequestRejectedException.badRequest(
                 "token is "
                         + given
                         + ", but must be the positive number that was returned with the lock");
@@ -69,7 +69,7 @@ final class LockBody {
         JsonNode document = Json.object(body);
         for (Map.Entry<String, JsonNode> member : document.properties()) {
             if (!members.contains(member.getKey())) {
-                throw RequestRefused.badRequest(
+                throw RequestRejectedException.badRequest(
                         "the body has '" + member.getKey() + "', but may have only " + members);
             }
         }
@@ -82,7 +82,7 @@ final class LockBody {
                 || owner.length() > Take.MAX_OWNER_LENGTH
                 || owner.chars().anyMatch(Character::isISOControl)
                 || !StandardCharsets.UTF_8.newEncoder().canEncode(owner)) {
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     "owner is "
                             + given
                             + ", but must be a string of 1 to "
@@ -102,7 +102,7 @@ final class LockBody {
             // What is no time is answered as one that is out of range.
         }
         if (time == null || time.compareTo(least) < 0 || time.compareTo(most) > 0) {
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     name
                             + " is "
                             + given

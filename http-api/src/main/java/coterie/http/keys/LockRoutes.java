@@ -2,15 +2,15 @@ package coterie.http.keys;
 
 import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.BodyReader;
-import coterie.http.edge.Gate;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
-import coterie.http.edge.PercentText;
+import coterie.http.edge.PercentEncoding;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
-import coterie.http.edge.Reception;
+import coterie.http.edge.ReadinessGate;
+import coterie.http.edge.RequestFilter;
 import coterie.http.edge.RequestMeter;
-import coterie.http.edge.RequestRefused;
+import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.replication.agreed.Grant;
 import coterie.replication.lock.LockName;
@@ -39,9 +39,10 @@ public final class LockRoutes {
     private final LockLoop locks;
     private final RequestMeter meter;
     private final AdmissionControl admission;
-    private final Gate gate;
+    private final ReadinessGate gate;
 
-    public LockRoutes(LockLoop locks, RequestMeter meter, AdmissionControl admission, Gate gate) {
+    public LockRoutes(
+            LockLoop locks, RequestMeter meter, AdmissionControl admission, ReadinessGate gate) {
         this.locks = locks;
         this.meter = meter;
         this.admission = admission;
@@ -89,13 +90,14 @@ public final class LockRoutes {
     private static LockName name(HttpExchange exchange, RequestTarget target, Grant.Role role) {
         StrongHeaders.rejectOthers(exchange.headers());
         String path = target.path();
-        byte[] name = PercentText.decodeTarget(path, PREFIX.length(), path.length(), "the lock");
+        byte[] name =
+                PercentEncoding.decodeTarget(path, PREFIX.length(), path.length(), "the lock");
         try {
             LockName lock = new LockName(new String(name, StandardCharsets.UTF_8));
-            Reception.require(exchange, role, LockName.scopeOf(lock.value()));
+            RequestFilter.require(exchange, role, LockName.scopeOf(lock.value()));
             return lock;
         } catch (IllegalArgumentException e) {
-            throw RequestRefused.badRequest(String.valueOf(e.getMessage()));
+            throw RequestRejectedException.badRequest(String.valueOf(e.getMessage()));
         }
     }
 
@@ -165,7 +167,7 @@ public final class LockRoutes {
                 if (isWrite) {
                     meter.writeFailed(failed.failure());
                 }
-                exchange.problem(Failures.problem(failed.failure(), isWrite));
+                exchange.problem(FailureMapper.problem(failed.failure(), isWrite));
             }
         }
     }

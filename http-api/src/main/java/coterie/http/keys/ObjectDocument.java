@@ -2,7 +2,7 @@ package coterie.http.keys;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import coterie.http.edge.Json;
-import coterie.http.edge.PercentText;
+import coterie.http.edge.PercentEncoding;
 import coterie.replication.api.StrongOutcome;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
@@ -114,7 +114,7 @@ public final class ObjectDocument {
     private static void begin(Key key, JsonGenerator json) throws IOException {
         json.writeStartObject();
         json.writeStringField("bucket", key.bucket());
-        json.writeStringField("key", PercentText.encode(key.bytes()));
+        json.writeStringField("key", PercentEncoding.encode(key.bytes()));
     }
 
     private static void write(Sibling sibling, JsonGenerator json) throws IOException {

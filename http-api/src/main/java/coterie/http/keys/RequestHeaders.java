@@ -2,10 +2,10 @@ package coterie.http.keys;
 
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.Problem;
-import coterie.http.edge.RequestRefused;
+import coterie.http.edge.RequestRejectedException;
 import coterie.replication.api.BucketProperties;
-import coterie.replication.api.Count;
 import coterie.replication.api.Quorum;
+import coterie.replication.api.ReplicaCount;
 import coterie.storage.StoredRecord;
 import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpHeaders;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record RequestHeaders(
         @Nullable Integer n,
-        @Nullable Count count,
+        @Nullable ReplicaCount count,
         Quorum.@Nullable Kind kind,
         @Nullable String context,
         long timeoutNanos) {
@@ -43,13 +43,13 @@ public record RequestHeaders(
      * @param kind which of the headers apply
      * @param properties the bucket's
      * @param members how many members may hold partitions
-     * @throws RequestRefused naming the header that is wrong
+     * @throws RequestRejectedException naming the header that is wrong
      */
     static RequestHeaders read(
             MultiMap headers, RequestKind kind, BucketProperties properties, int members) {
         String nText = HeaderValues.only(headers, N);
         Integer n = nText == null ? null : HeaderValues.number(N, nText, "1 to " + most(members));
-        Count count =
+        ReplicaCount count =
                 switch (kind) {
                     case READ, LISTING -> count(R, HeaderValues.only(headers, R));
                     case WRITE -> count(W, HeaderValues.only(headers, W));
@@ -88,7 +88,7 @@ public record RequestHeaders(
                 yield false;
             }
             case "linearizable" ->
-                    throw RequestRefused.badRequest(
+                    throw RequestRejectedException.badRequest(
                             CONSISTENCY
                                     + " is 'linearizable', but only strong keys, under /v1/strong, are linearizable");
             default -> throw HeaderValues.oneOf(CONSISTENCY, consistency, "eventual or session");
@@ -102,7 +102,7 @@ public record RequestHeaders(
             throw noSession("a listing");
         }
         int replicas = Math.min(properties.n(), most(members));
-        int majority = Count.Word.QUORUM.of(replicas);
+        int majority = ReplicaCount.Word.QUORUM.of(replicas);
         int asked = count == null ? majority : count.of(replicas);
         boolean isWrite = request == RequestKind.WRITE;
         String offender;
@@ -122,7 +122,7 @@ public record RequestHeaders(
                         + " of the bucket's "
                         + replicas
                         + " primaries";
-        throw new RequestRefused(
+        throw new RequestRejectedException(
                 Problem.invalidQuorum(
                         detail,
                         n == null ? replicas : n,
@@ -131,8 +131,8 @@ public record RequestHeaders(
                         members));
     }
 
-    static RequestRefused noSession(String request) {
-        return RequestRefused.badRequest(
+    static RequestRejectedException noSession(String request) {
+        return RequestRejectedException.badRequest(
                 CONSISTENCY
                         + ": session applies to a read or a write of one key, not to "
                         + request);
@@ -151,14 +151,14 @@ public record RequestHeaders(
         };
     }
 
-    private static @Nullable Count count(CharSequence header, @Nullable String text) {
+    private static @Nullable ReplicaCount count(CharSequence header, @Nullable String text) {
         return switch (text) {
             case null -> null;
-            case "one" -> Count.Word.ONE;
-            case "quorum" -> Count.Word.QUORUM;
-            case "all" -> Count.Word.ALL;
+            case "one" -> ReplicaCount.Word.ONE;
+            case "quorum" -> ReplicaCount.Word.QUORUM;
+            case "all" -> ReplicaCount.Word.ALL;
             default ->
-                    new Count.Exactly(
+                    new ReplicaCount.Exactly(
                             HeaderValues.number(
                                     header, text, "a number from 1 to N, one, quorum or all"));
         };
@@ -167,7 +167,7 @@ public record RequestHeaders(
     private static void checkQuorum(
             MultiMap headers,
             @Nullable Integer n,
-            @Nullable Count count,
+            @Nullable ReplicaCount count,
             RequestKind kind,
             BucketProperties properties,
             int members) {
@@ -181,7 +181,7 @@ public record RequestHeaders(
         }
         Object sentN = n == null ? replicas : sent(headers.get(N));
         CharSequence header = kind == RequestKind.WRITE ? W : R;
-        Object sentCount = count instanceof Count.Exactly ? sent(headers.get(header)) : null;
+        Object sentCount = count instanceof ReplicaCount.Exactly ? sent(headers.get(header)) : null;
         String detail =
                 nFits
                         ? header
@@ -206,7 +206,7 @@ public record RequestHeaders(
             r = kind == RequestKind.WRITE ? r : given;
             w = kind == RequestKind.WRITE ? given : w;
         }
-        throw new RequestRefused(Problem.invalidQuorum(detail, sentN, r, w, members));
+        throw new RequestRejectedException(Problem.invalidQuorum(detail, sentN, r, w, members));
     }
 
     /** The number as it was sent, with however many digits. */

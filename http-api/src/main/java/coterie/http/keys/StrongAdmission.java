@@ -4,12 +4,12 @@ import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.BodyReader;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Problem;
-import coterie.http.edge.Reception;
+import coterie.http.edge.RequestFilter;
 import coterie.replication.agreed.Grant;
 import coterie.replication.api.Failure;
-import coterie.replication.lock.GivenTokens;
+import coterie.replication.lock.FencingTokenValidator;
 import coterie.replication.lock.LockName;
-import coterie.replication.register.Fence;
+import coterie.replication.register.FencingToken;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * Admits a request to strong keys once its event loop has capacity, and its fencing token is known
  * to have been issued by its lock.
  */
-public record StrongAdmission(AdmissionControl admission, GivenTokens tokens) {
+public record StrongAdmission(AdmissionControl admission, FencingTokenValidator tokens) {
 
     /**
      * As {@link AdmissionControl#enter}; {@code begin} may be called on any thread.
@@ -29,14 +29,14 @@ public record StrongAdmission(AdmissionControl admission, GivenTokens tokens) {
             HttpExchange exchange,
             long timeoutNanos,
             @Nullable BodyReader body,
-            @Nullable Fence fence,
+            @Nullable FencingToken fence,
             Consumer<Failure> failed,
             LongConsumer begin) {
         if (fence == null) {
             admission.enter(exchange, timeoutNanos, body, begin);
             return;
         }
-        Reception.require(exchange, Grant.Role.WRITE, LockName.scopeOf(fence.lock()));
+        RequestFilter.require(exchange, Grant.Role.WRITE, LockName.scopeOf(fence.lock()));
         long deadline = System.nanoTime() + timeoutNanos;
         Runnable given = () -> begin.accept(Math.max(1, deadline - System.nanoTime()));
         LongConsumer unknown =

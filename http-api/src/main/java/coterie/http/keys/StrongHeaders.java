@@ -3,10 +3,10 @@ package coterie.http.keys;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
-import coterie.http.edge.RequestRefused;
+import coterie.http.edge.RequestRejectedException;
 import coterie.replication.lock.LockName;
 import coterie.replication.register.Condition;
-import coterie.replication.register.Fence;
+import coterie.replication.register.FencingToken;
 import coterie.replication.register.Version;
 import coterie.ring.Key;
 import io.vertx.core.MultiMap;
@@ -47,12 +47,12 @@ public final class StrongHeaders {
     /**
      * Checks the headers that no strong key takes.
      *
-     * @throws RequestRefused naming the one that is there all the same
+     * @throws RequestRejectedException naming the one that is there all the same
      */
     static void rejectOthers(MultiMap headers) {
         for (CharSequence name : OF_ORDINARY_KEYS) {
             if (headers.contains(name)) {
-                throw RequestRefused.badRequest(
+                throw RequestRejectedException.badRequest(
                         name
                                 + " applies only to ordinary keys, under /v1/kv; a strong key"
                                 + " always uses a majority of its primaries");
@@ -60,7 +60,7 @@ public final class StrongHeaders {
         }
         String consistency = HeaderValues.only(headers, RequestHeaders.CONSISTENCY);
         if (consistency != null && !consistency.equals("linearizable")) {
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     RequestHeaders.CONSISTENCY
                             + " is '"
                             + consistency
@@ -71,13 +71,13 @@ public final class StrongHeaders {
     /**
      * Checks the headers of a request whose body names the keys.
      *
-     * @throws RequestRefused naming one that would be without effect there
+     * @throws RequestRejectedException naming one that would be without effect there
      */
     static void rejectThoseOfOneKey(MultiMap headers) {
         rejectOthers(headers);
         for (String name : List.of(IF_MATCH, IF_NONE_MATCH, REQUEST_ID)) {
             if (headers.contains(name)) {
-                throw RequestRefused.badRequest(
+                throw RequestRejectedException.badRequest(
                         name
                                 + " applies only to requests for one key; a transaction has its"
                                 + " conditions in the body and its id in the path");
@@ -88,12 +88,12 @@ public final class StrongHeaders {
     /**
      * The id under which a write takes effect once, or null.
      *
-     * @throws RequestRefused where it is none
+     * @throws RequestRejectedException where it is none
      */
     static @Nullable String requestId(MultiMap headers) {
         String id = HeaderValues.only(headers, REQUEST_ID);
         if (id != null && !Key.isBucket(id)) {
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     REQUEST_ID
                             + " is '"
                             + id
@@ -119,13 +119,13 @@ public final class StrongHeaders {
     /**
      * The condition of a write.
      *
-     * @throws RequestRefused where it is none that a write can have
+     * @throws RequestRejectedException where it is none that a write can have
      */
     static Condition condition(MultiMap headers) {
         String match = HeaderValues.only(headers, IF_MATCH);
         String noneMatch = HeaderValues.only(headers, IF_NONE_MATCH);
         if (match != null && noneMatch != null) {
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     "If-Match and If-None-Match are both given, but a write can have only one"
                             + " condition");
         }
@@ -138,7 +138,7 @@ public final class StrongHeaders {
             return Condition.Always.ALWAYS;
         }
         if (!noneMatch.equals("*")) {
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     "If-None-Match is '" + noneMatch + "', but must be * on a write");
         }
         return Condition.Absent.ABSENT;
@@ -149,7 +149,7 @@ public final class StrongHeaders {
         boolean isQuoted = tag.length() > 2 && tag.startsWith("\"") && tag.endsWith("\"");
         Version version = isQuoted ? Version.parse(tag.substring(1, tag.length() - 1)) : null;
         if (version == null) {
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     "If-Match is '"
                             + match
                             + "', but on a write it must be * or one ETag in double quotes");
@@ -160,9 +160,9 @@ public final class StrongHeaders {
     /**
      * The lock's token with which a request comes, or null.
      *
-     * @throws RequestRefused where it is none
+     * @throws RequestRejectedException where it is none
      */
-    static @Nullable Fence fence(MultiMap headers) {
+    static @Nullable FencingToken fence(MultiMap headers) {
         String text = HeaderValues.only(headers, FENCE);
         if (text == null) {
             return null;
@@ -171,10 +171,10 @@ public final class StrongHeaders {
         if (matcher.matches() && LockName.isValid(matcher.group(1))) {
             long token = Long.parseUnsignedLong(matcher.group(2));
             if (token >= 0) {
-                return new Fence(matcher.group(1), token);
+                return new FencingToken(matcher.group(1), token);
             }
         }
-        throw RequestRefused.badRequest(
+        throw RequestRejectedException.badRequest(
                 FENCE
                         + " is '"
                         + text
@@ -187,11 +187,11 @@ public final class StrongHeaders {
     /**
      * Rejects a token where there is no key that could remember it.
      *
-     * @throws RequestRefused where there is one
+     * @throws RequestRejectedException where there is one
      */
     static void rejectFence(MultiMap headers) {
         if (headers.contains(FENCE)) {
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     FENCE
                             + " applies only to one strong key or a transaction, not to an ordinary"
                             + " key, a listing or a snapshot");
@@ -203,9 +203,9 @@ public final class StrongHeaders {
      *
      * @param by what has touched the key
      */
-    static Problem fenced(MultiMap headers, Key key, Fence by) {
+    static Problem fenced(MultiMap headers, Key key, FencingToken by) {
         String fence = FENCE + " is " + headers.get(FENCE) + ", but '" + key + "' ";
-        Fence own = fence(headers);
+        FencingToken own = fence(headers);
         if (own == null || (own.lock().equals(by.lock()) && own.token() >= by.token())) {
             fence = "this id was first sent with another " + FENCE + ", and '" + key + "' ";
         }

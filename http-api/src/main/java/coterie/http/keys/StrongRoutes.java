@@ -5,18 +5,18 @@ import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.KeyPath;
 import coterie.http.edge.Problem;
-import coterie.http.edge.Reception;
+import coterie.http.edge.RequestFilter;
 import coterie.http.edge.RequestMeter;
-import coterie.http.edge.RequestRefused;
+import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.replication.agreed.Grant;
 import coterie.replication.api.Failure;
+import coterie.replication.api.RequestTrace;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
-import coterie.replication.api.Trace;
 import coterie.replication.register.Condition;
-import coterie.replication.register.Fence;
+import coterie.replication.register.FencingToken;
 import coterie.replication.register.Version;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
@@ -50,17 +50,17 @@ public final class StrongRoutes {
     public void get(HttpExchange exchange, RequestTarget target) {
         Key key = key(exchange, target);
         // The value's type is left out, so that the answer is the same where there is no value.
-        if (Accepted.objectDocument(HeaderValues.listed(exchange, HttpHeaders.ACCEPT), "")) {
-            throw RequestRefused.badRequest(
+        if (AcceptHeader.objectDocument(HeaderValues.listed(exchange, HttpHeaders.ACCEPT), "")) {
+            throw RequestRejectedException.badRequest(
                     "Accept requests "
                             + ObjectDocument.CONTENT_TYPE
                             + ", but a strong key has no siblings: only its value is returned");
         }
         long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
-        Fence fence = StrongHeaders.fence(exchange.headers());
+        FencingToken fence = StrongHeaders.fence(exchange.headers());
         if (fence != null) {
             // The key remembers the token, and rejects lower ones from then on.
-            Reception.require(exchange, Grant.Role.WRITE, key.bucket());
+            RequestFilter.require(exchange, Grant.Role.WRITE, key.bucket());
         }
         ask(
                 exchange,
@@ -72,7 +72,7 @@ public final class StrongRoutes {
         Key key = key(exchange, target);
         Condition condition = StrongHeaders.condition(exchange.headers());
         String id = StrongHeaders.requestId(exchange.headers());
-        Fence fence = StrongHeaders.fence(exchange.headers());
+        FencingToken fence = StrongHeaders.fence(exchange.headers());
         long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
         contents.read(
                 exchange,
@@ -90,7 +90,7 @@ public final class StrongRoutes {
         Key key = key(exchange, target);
         Condition condition = StrongHeaders.condition(exchange.headers());
         String id = StrongHeaders.requestId(exchange.headers());
-        Fence fence = StrongHeaders.fence(exchange.headers());
+        FencingToken fence = StrongHeaders.fence(exchange.headers());
         long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
         StrongRequest.Change change = new StrongRequest.Change(condition, null, id);
         ask(
@@ -107,7 +107,7 @@ public final class StrongRoutes {
         list.list(exchange, target, bucket, null, timeoutNanos, keys::listStrong);
     }
 
-    private static @Nullable Trace trace(HttpExchange exchange, Key key) {
+    private static @Nullable RequestTrace trace(HttpExchange exchange, Key key) {
         return exchange.report().trace(key, null, true);
     }
 
@@ -167,7 +167,7 @@ public final class StrongRoutes {
                 if (isWrite) {
                     meter.writeFailed(failure);
                 }
-                exchange.problem(Failures.problem(failure, isWrite));
+                exchange.problem(FailureMapper.problem(failure, isWrite));
             }
         }
     }
@@ -175,13 +175,13 @@ public final class StrongRoutes {
     private static void value(HttpExchange exchange, Version version, Content content) {
         String tag = StrongHeaders.tag(version);
         exchange.tag(tag).header(StrongHeaders.VERSION, version.toString());
-        Problem failed = ReadAnswer.failedCondition(exchange, tag);
+        Problem failed = ReadResponseWriter.failedCondition(exchange, tag);
         if (failed != null) {
             exchange.problem(failed.with("version", version.toString()));
         } else if (HeaderValues.isKnown(exchange, tag)) {
             exchange.end(304);
         } else {
-            ReadAnswer.endSandboxed(exchange, content);
+            ReadResponseWriter.endSandboxed(exchange, content);
         }
     }
 }

@@ -6,12 +6,12 @@ import coterie.http.edge.BodyReader;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Json;
-import coterie.http.edge.PercentText;
+import coterie.http.edge.PercentEncoding;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
-import coterie.http.edge.Reception;
+import coterie.http.edge.RequestFilter;
 import coterie.http.edge.RequestMeter;
-import coterie.http.edge.RequestRefused;
+import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.replication.agreed.Grant;
 import coterie.replication.api.Failure;
@@ -21,7 +21,7 @@ import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.TransactionOutcome;
 import coterie.replication.api.TransactionRequest;
 import coterie.replication.register.Condition;
-import coterie.replication.register.Fence;
+import coterie.replication.register.FencingToken;
 import coterie.ring.Key;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +40,7 @@ public record TransactionRoutes(
     public void transact(HttpExchange exchange, RequestTarget target) {
         String id = id(target.path());
         long timeoutNanos = timeoutNanos(exchange, target);
-        Fence fence = StrongHeaders.fence(exchange.headers());
+        FencingToken fence = StrongHeaders.fence(exchange.headers());
         BodyReader.hold(
                 exchange,
                 TransactionRequest.MAX_DOCUMENT_BYTES,
@@ -51,7 +51,7 @@ public record TransactionRoutes(
                     // A key that is only checked is held, too, which keeps its writers waiting.
                     request.parts()
                             .forEach(part ->
-                                    Reception.require(
+                                    RequestFilter.require(
                                             exchange, Grant.Role.WRITE, part.key().bucket()));
                     Consumer<TransactionOutcome> ended =
                             outcome -> {
@@ -71,10 +71,11 @@ public record TransactionRoutes(
     private static String id(String path) {
         String id =
                 new String(
-                        PercentText.decodeTarget(path, PREFIX.length(), path.length(), "the id"),
+                        PercentEncoding.decodeTarget(
+                                path, PREFIX.length(), path.length(), "the id"),
                         UTF_8);
         if (!Key.isBucket(id)) {
-            throw RequestRefused.badRequest(
+            throw RequestRejectedException.badRequest(
                     "the id is '"
                             + id
                             + "', but must be 1 to "
@@ -118,7 +119,7 @@ public record TransactionRoutes(
             case Failure failure -> {
                 meter.writeFailed(failure);
                 exchange.problem(
-                        Failures.problem(failure, true)
+                        FailureMapper.problem(failure, true)
                                 .advising(
                                         "an earlier attempt may have taken effect, so send the same"
                                                 + " request again, to any node")
@@ -146,7 +147,7 @@ public record TransactionRoutes(
                 body -> {
                     List<Key> named = KeysBody.keys(body);
                     named.forEach(
-                            key -> Reception.require(exchange, Grant.Role.READ, key.bucket()));
+                            key -> RequestFilter.require(exchange, Grant.Role.READ, key.bucket()));
                     Consumer<SnapshotOutcome> ended =
                             outcome -> exchange.onLoop(() -> answer(exchange, named, outcome));
                     admission.enter(
@@ -172,7 +173,7 @@ public record TransactionRoutes(
                     exchange.problem(
                             KeysBody.tooLarge(
                                     "the values of these keys", SnapshotOutcome.MAX_BYTES));
-            case Failure failure -> exchange.problem(Failures.problem(failure, false));
+            case Failure failure -> exchange.problem(FailureMapper.problem(failure, false));
         }
     }
 }

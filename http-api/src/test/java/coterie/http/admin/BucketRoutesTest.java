@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
-import coterie.replication.cluster.Decision;
-import coterie.ring.Verdict;
+import coterie.replication.cluster.ProposalResult;
+import coterie.ring.RingChangeResult;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -98,16 +98,18 @@ class BucketRoutesTest {
 
     @Test
     void whatIsNotAgreedOnSaysWhetherItMayYetBe() {
-        api.store.nextDecision = new Decision.NotAgreed("no voter could propose");
+        api.store.nextDecision = new ProposalResult.NotAgreed("no voter could propose");
         JsonNode never = problem(503);
         assertThat(never.get("type").asText()).endsWith(":quorum-not-met");
         assertThat(never.get("outcome").asText()).isEqualTo("not-applied");
         assertThat(never.get("required").asInt()).isEqualTo(2);
         assertThat(never.at("/replicas/n3").asText()).isEqualTo("unreachable");
-        api.store.nextDecision = new Decision.Unknown();
+        api.store.nextDecision = new ProposalResult.Unknown();
         assertThat(problem(503).get("outcome").asText()).isEqualTo("unknown");
         api.store.nextDecision =
-                new Decision.Rejected(new Verdict.Rejected(Verdict.Reason.CONFLICT, "too many"));
+                new ProposalResult.Rejected(
+                        new RingChangeResult.Rejected(
+                                RingChangeResult.Reason.CONFLICT, "too many"));
         JsonNode rejected = problem(409);
         assertThat(rejected.get("type").asText()).endsWith(":conflict");
         assertThat(rejected.get("detail").asText()).isEqualTo("too many");

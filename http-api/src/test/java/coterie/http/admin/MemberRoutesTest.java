@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
-import coterie.replication.agreed.Address;
 import coterie.replication.agreed.Command;
 import coterie.replication.agreed.HostPort;
-import coterie.replication.cluster.Decision;
+import coterie.replication.agreed.MemberAddress;
+import coterie.replication.cluster.ProposalResult;
 import coterie.replication.message.TransferStatus;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
@@ -48,7 +48,7 @@ class MemberRoutesTest {
     private static void join(ApiServer api, String id, int weight) {
         RingChange join = new RingChange.Join(new Member(new NodeId(id), "default", weight));
         api.store.agree(
-                new Command.Begin(join, new Address(new HostPort("127.0.0.1", 7105), null)));
+                new Command.Begin(join, new MemberAddress(new HostPort("127.0.0.1", 7105), null)));
     }
 
     @Test
@@ -259,11 +259,11 @@ class MemberRoutesTest {
 
     @Test
     void whatIsNotAgreedOnSaysWhetherItMayYetBe() {
-        api.store.nextDecision = new Decision.NotAgreed("no voter could propose");
+        api.store.nextDecision = new ProposalResult.NotAgreed("no voter could propose");
         RawClient.Response never = post(N2 + "/leave");
         assertProblem(never, 503, "quorum-not-met", "the ring was not changed");
         assertThat(never.json().get("outcome").asText()).isEqualTo("not-applied");
-        api.store.nextDecision = new Decision.Unknown();
+        api.store.nextDecision = new ProposalResult.Unknown();
         RawClient.Response perhaps = post("/v1/cluster/cancel");
         assertProblem(perhaps, 503, "quorum-not-met", "may still take effect");
         assertThat(perhaps.json().get("outcome").asText()).isEqualTo("unknown");

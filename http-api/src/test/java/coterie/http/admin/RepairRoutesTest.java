@@ -7,12 +7,12 @@ import coterie.http.ApiServer;
 import coterie.http.FakeRepair;
 import coterie.http.RawClient;
 import coterie.replication.agreed.Command;
-import coterie.replication.repair.PeerExchange;
+import coterie.replication.repair.PeerRepairStatus;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.RingChange;
-import coterie.storage.Owed;
+import coterie.storage.PendingRepair;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -35,8 +35,9 @@ class RepairRoutesTest {
         api.close();
     }
 
-    private void owed(int partition, String peer, Owed.Reason reason) {
-        api.repair.owed.add(new Owed(new PartitionId(partition), new NodeId(peer), reason));
+    private void owed(int partition, String peer, PendingRepair.Reason reason) {
+        api.repair.owed.add(
+                new PendingRepair(new PartitionId(partition), new NodeId(peer), reason));
     }
 
     @Test
@@ -92,9 +93,9 @@ class RepairRoutesTest {
 
     @Test
     void whatNoHintCoversIsListedOnceForWhoMayLackIt() {
-        owed(3, "n2", Owed.Reason.MISSED_HINT);
-        owed(5, "n2", Owed.Reason.EMPTY_START);
-        owed(5, "n3", Owed.Reason.EMPTY_START);
+        owed(3, "n2", PendingRepair.Reason.MISSED_HINT);
+        owed(5, "n2", PendingRepair.Reason.EMPTY_START);
+        owed(5, "n3", PendingRepair.Reason.EMPTY_START);
         String unverified =
                 "[{\"target\":\"n1\",\"partition\":5},{\"target\":\"n2\",\"partition\":3}]";
         assertThat(api.request("GET", "/v1/hints").json().get("unverified"))
@@ -117,8 +118,8 @@ class RepairRoutesTest {
                 .startsWith("{\"round\":7,\"running\":true,\"exchangesDone\":0");
     }
 
-    private static PeerExchange exchange(int partition, String peer, long at, String ending) {
-        return new PeerExchange(new PartitionId(partition), new NodeId(peer), at, ending);
+    private static PeerRepairStatus exchange(int partition, String peer, long at, String ending) {
+        return new PeerRepairStatus(new PartitionId(partition), new NodeId(peer), at, ending);
     }
 
     @Test

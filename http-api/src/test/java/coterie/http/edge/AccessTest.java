@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
-import coterie.replication.agreed.AgreedCodec;
 import coterie.replication.agreed.Command;
+import coterie.replication.agreed.MetadataCodec;
 import coterie.ring.ClusterId;
 import coterie.security.Secrets;
 import io.vertx.core.http.HttpMethod;
@@ -133,7 +133,7 @@ class AccessTest {
                         Stream.of(old, next, old)
                                 .map(token -> api.request("GET", "/v1/node", token).status()))
                 .containsExactly(401, 200, 401);
-        assertThat(new String(AgreedCodec.encode(api.store.agreed()), ISO_8859_1))
+        assertThat(new String(MetadataCodec.encode(api.store.agreed()), ISO_8859_1))
                 .contains("$2a$")
                 .doesNotContain(next.substring(next.length() - 20));
         assertThat(api.request("GET", "/v1/tokens", admin).text())

@@ -17,7 +17,8 @@ import org.junit.jupiter.api.Test;
 @Tag("fuzzing")
 class FramesFuzzTest {
 
-    private static long held(Function<LongConsumer, HeldFrames> kind, byte[] bytes, int piece) {
+    private static long held(
+            Function<LongConsumer, PartialFrameCounter> kind, byte[] bytes, int piece) {
         AtomicLong held = new AtomicLong();
         EmbeddedChannel channel = new EmbeddedChannel(kind.apply(held::addAndGet));
         for (int at = 0; at < bytes.length; at += piece) {
@@ -28,7 +29,8 @@ class FramesFuzzTest {
         return held.get();
     }
 
-    private static void fuzz(Function<LongConsumer, HeldFrames> kind, String hex, int unfinished) {
+    private static void fuzz(
+            Function<LongConsumer, PartialFrameCounter> kind, String hex, int unfinished) {
         byte[] sound = HexFormat.of().parseHex(hex.replace(" ", ""));
         assertThat(held(kind, sound, 1)).isEqualTo(unfinished);
         Fuzz.bytes(
@@ -43,7 +45,7 @@ class FramesFuzzTest {
     void ofTlsTheLastRecordIsHeld() {
         fuzz(
                 held ->
-                        new HeldFrames.OfTls(
+                        new PartialFrameCounter.OfTls(
                                 held, ImmediateEventExecutor.INSTANCE.newSucceededFuture(true)),
                 "1703030002 aabb 1703030000 1703030100 aabbcc",
                 8);
@@ -52,7 +54,7 @@ class FramesFuzzTest {
     @Test
     void ofHttp2AHeadIsHeldUntilItsLastFrameEnds() {
         fuzz(
-                held -> new HeldFrames.OfHttp2(held, () -> true),
+                held -> new PartialFrameCounter.OfHttp2(held, () -> true),
                 "00".repeat(24)
                         + "000001 01 04 00000001 82"
                         + "000002 01 00 00000003 8284"

@@ -9,7 +9,7 @@ import ch.qos.logback.core.read.ListAppender;
 import coterie.http.ApiServer;
 import coterie.http.FakeStrongKeys;
 import coterie.http.RawClient;
-import coterie.manual.Page;
+import coterie.manual.ManualPage;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.register.Version;
 import java.util.List;
@@ -74,8 +74,8 @@ class StandardClientsTest {
     @Test
     void noDocumentedRequestHeaderIsReportedAsUnknown() {
         String[] documented =
-                Page.named("http-api").rows("## Request headers").stream()
-                        .flatMap(row -> Page.code(row.getFirst()).stream())
+                ManualPage.named("http-api").rows("## Request headers").stream()
+                        .flatMap(row -> ManualPage.code(row.getFirst()).stream())
                         .filter(name -> name.startsWith("Coterie-"))
                         .map(name -> name + ": 1")
                         .toArray(String[]::new);

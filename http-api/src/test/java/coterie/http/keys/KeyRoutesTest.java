@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
-import coterie.replication.api.Count;
 import coterie.replication.api.ListRequest;
+import coterie.replication.api.ReplicaCount;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import org.junit.jupiter.api.AfterAll;
@@ -201,7 +201,10 @@ class KeyRoutesTest {
         api.request("GET", "/v1/kv/pages");
         assertThat(api.store.lists.stream().map(ListRequest::r).toList().reversed().subList(0, 4))
                 .containsExactly(
-                        null, new Count.Exactly(9), new Count.Exactly(2), Count.Word.QUORUM);
+                        null,
+                        new ReplicaCount.Exactly(9),
+                        new ReplicaCount.Exactly(2),
+                        ReplicaCount.Word.QUORUM);
         assertThat(api.request("GET", "/v1/kv/pages", "Coterie-R: 0").text())
                 .contains("invalid-quorum", "Coterie-R is 0");
     }
@@ -308,7 +311,7 @@ class KeyRoutesTest {
                 "Coterie-Timeout-Ms: 60000");
         var get = api.store.gets.getLast();
         assertThat(get.n()).isEqualTo(2);
-        assertThat(get.r()).isEqualTo(Count.Word.ONE);
+        assertThat(get.r()).isEqualTo(ReplicaCount.Word.ONE);
         assertThat(get.timeoutNanos()).isEqualTo(60_000_000_000L);
         api.put(
                 "/v1/kv/b/hdr",
@@ -318,7 +321,7 @@ class KeyRoutesTest {
                 "Coterie-Consistency: eventual");
         var put = api.store.puts.getLast();
         assertThat(put.n()).isNull();
-        assertThat(put.w()).isEqualTo(new Count.Exactly(3));
+        assertThat(put.w()).isEqualTo(new ReplicaCount.Exactly(3));
         assertThat(put.seen()).isNull();
         assertThat(put.timeoutNanos()).isEqualTo(5_000_000_000L);
     }

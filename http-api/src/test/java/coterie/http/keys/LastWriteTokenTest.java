@@ -7,7 +7,7 @@ import coterie.http.ApiServer;
 import coterie.http.FakeStore;
 import coterie.http.RawClient;
 import coterie.http.keys.ContextTokens.Seen;
-import coterie.replication.api.Evidence;
+import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.WriteOutcome;
 import coterie.ring.Epoch;
@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Test;
 class LastWriteTokenTest {
 
     private static final Key KEY = Key.of("b", "last".getBytes(StandardCharsets.UTF_8));
-    private static final Evidence EVIDENCE =
-            new Evidence(List.of(Target.primary(FakeStore.N1)), 1, FakeStore.N1, Epoch.FIRST);
+    private static final QuorumReceipt EVIDENCE =
+            new QuorumReceipt(List.of(Target.primary(FakeStore.N1)), 1, FakeStore.N1, Epoch.FIRST);
 
     @Test
     void aTokenBringsItsTimeBackAndOneWithoutStaysAsItWas() {

@@ -9,15 +9,15 @@ import coterie.http.admin.TokenRoutes;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.Json;
 import coterie.http.edge.KeyPath;
-import coterie.http.edge.PercentText;
-import coterie.http.edge.RequestRefused;
+import coterie.http.edge.PercentEncoding;
+import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.lock.LockName;
 import coterie.replication.register.Version;
 import coterie.ring.Key;
 import coterie.ring.property.Fuzz;
-import coterie.security.Tokens;
+import coterie.security.AccessTokens;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Dot;
@@ -34,7 +34,7 @@ class RequestFuzzTest {
     private static final Key KEY = Key.of("b", new byte[] {'k'});
 
     private static void fuzz(Fuzz.Parser<String> parser, String... sound) {
-        Fuzz.texts(List.of(sound), parser, RequestRefused.class);
+        Fuzz.texts(List.of(sound), parser, RequestRejectedException.class);
     }
 
     private static void fuzzJson(Fuzz.Parser<byte[]> parser, String sound) {
@@ -65,8 +65,8 @@ class RequestFuzzTest {
         fuzz(
                 text ->
                         assertThat(
-                                        PercentText.decode(
-                                                PercentText.encode(text.getBytes(ISO_8859_1))))
+                                        PercentEncoding.decode(
+                                                PercentEncoding.encode(text.getBytes(ISO_8859_1))))
                                 .isEqualTo(text.getBytes(ISO_8859_1)),
                 "100%\303\274");
     }
@@ -94,10 +94,10 @@ class RequestFuzzTest {
         fuzz(text -> StrongHeaders.fence(headers(text, "Coterie-Fence")), "lock=17");
         fuzz(text -> MediaType.of(text).charset(), "text/plain; a=b; charset=\"utf-8\"");
         fuzz(
-                text -> Accepted.objectDocument(text, "a/b"),
+                text -> AcceptHeader.objectDocument(text, "a/b"),
                 ObjectDocument.CONTENT_TYPE + ";q=0.5, a/*;q=0.25, */*");
         fuzz(text -> HeaderValues.listsTag(text, "\"c\""), "W/\"a\", \"b\"");
-        fuzz(Tokens::nameOf, "name." + "s".repeat(32));
+        fuzz(AccessTokens::nameOf, "name." + "s".repeat(32));
         CausalContext context = CausalContext.of(List.of(new Dot(new Actor(1, 1), 3)), List.of());
         Fuzz.texts(
                 List.of(ContextTokens.encode(KEY, context, 5L)),

@@ -11,7 +11,7 @@ import coterie.replication.api.Failure.ReplicaReport;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
-import coterie.replication.register.Fence;
+import coterie.replication.register.FencingToken;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
 import java.util.List;
@@ -285,11 +285,11 @@ class StrongRoutesTest {
     void aFenceReachesTheStore() {
         give("a.B_c-1", 17);
         give("orders", 2);
-        assertThat(strong.requests.getLast().fence()).isEqualTo(new Fence("orders", 2));
+        assertThat(strong.requests.getLast().fence()).isEqualTo(new FencingToken("orders", 2));
         api.put(K, "x", "Coterie-Fence: orders=0");
-        assertThat(strong.requests.getLast().fence()).isEqualTo(new Fence("orders", 0));
+        assertThat(strong.requests.getLast().fence()).isEqualTo(new FencingToken("orders", 0));
         api.request("DELETE", K, "Coterie-Fence: a.B_c-1=17");
-        assertThat(strong.requests.getLast().fence()).isEqualTo(new Fence("a.B_c-1", 17));
+        assertThat(strong.requests.getLast().fence()).isEqualTo(new FencingToken("a.B_c-1", 17));
         api.put(K, "x");
         assertThat(strong.requests.getLast().fence()).isNull();
     }
@@ -298,7 +298,7 @@ class StrongRoutesTest {
     void whoComesWithALowerTokenIsToldTheHighest() {
         give("orders", 18);
         for (String method : new String[] {"GET", "PUT", "DELETE"}) {
-            strong.next = new StrongOutcome.Fenced(new Fence("orders", 18));
+            strong.next = new StrongOutcome.Fenced(new FencingToken("orders", 18));
             RawClient.Response late = api.request(method, K, "Coterie-Fence: orders=17");
             assertProblem(late, 412, "fenced", "Coterie-Fence is orders=17", "'b/k'", "18");
             assertThat(late.json().get("token").asLong()).isEqualTo(18);
@@ -308,7 +308,7 @@ class StrongRoutesTest {
     @Test
     void oneLockGuardsAKey() {
         give("carts", 19);
-        strong.next = new StrongOutcome.Fenced(new Fence("orders", 18));
+        strong.next = new StrongOutcome.Fenced(new FencingToken("orders", 18));
         RawClient.Response other = api.put(K, "x", "Coterie-Fence: carts=19");
         assertProblem(other, 409, "conflict", "Coterie-Fence is carts=19", "'orders'");
         assertThat(other.json().has("token")).isFalse();

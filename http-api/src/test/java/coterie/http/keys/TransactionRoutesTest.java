@@ -14,7 +14,7 @@ import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.TransactionOutcome;
 import coterie.replication.api.TransactionRequest.Part;
 import coterie.replication.register.Condition;
-import coterie.replication.register.Fence;
+import coterie.replication.register.FencingToken;
 import coterie.replication.register.Version;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
@@ -180,7 +180,7 @@ class TransactionRoutesTest {
         assertProblem(
                 ending(
                         new TransactionOutcome.Refused(
-                                K, new StrongOutcome.Fenced(new Fence("job", 2)))),
+                                K, new StrongOutcome.Fenced(new FencingToken("job", 2)))),
                 412,
                 "fenced",
                 "token 2");

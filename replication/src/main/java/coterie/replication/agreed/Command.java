@@ -17,7 +17,7 @@ public sealed interface Command {
      *
      * @param address of the node that the change adds, or null if it adds none
      */
-    record Begin(RingChange change, @Nullable Address address) implements Command {}
+    record Begin(RingChange change, @Nullable MemberAddress address) implements Command {}
 
     /**
      * Begins a ring change that sets a member's weight, zone or both. An omitted attribute keeps
@@ -77,7 +77,7 @@ public sealed interface Command {
          * @throws IllegalArgumentException if no lease can have this length
          */
         public SetLease {
-            var _ = new AgreedLease(nanos, nanos);
+            var _ = new LeaseMetadata(nanos, nanos);
         }
     }
 
@@ -113,7 +113,7 @@ public sealed interface Command {
     record Dropped(NodeId member, Epoch since) implements Command {}
 
     /** Changes a member's address. */
-    record Relocate(NodeId member, Address address) implements Command {}
+    record Relocate(NodeId member, MemberAddress address) implements Command {}
 
     /**
      * Records that the log has begun a new generation.
@@ -121,7 +121,7 @@ public sealed interface Command {
      * @param epoch the epoch at which the ring continues, far above any that the removed members
      *     can have reached on their own
      */
-    record GoOn(Epoch epoch) implements Command {}
+    record NewGeneration(Epoch epoch) implements Command {}
 
     /**
      * Sets the cluster's unique id, if it has none. The first release ignores this command, so it

@@ -5,9 +5,9 @@ import coterie.ring.Member;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import coterie.ring.Partitioner;
+import coterie.ring.PendingRingChange;
 import coterie.ring.Ring;
 import coterie.ring.RingChange;
-import coterie.ring.Undertaking;
 import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
@@ -35,7 +35,7 @@ final class MembershipCodec {
     static void put(Output out, Membership membership) {
         put(out, membership.epoch());
         put(out, membership.ring());
-        Undertaking undertaking = membership.undertaking();
+        PendingRingChange undertaking = membership.undertaking();
         out.u8(undertaking == null ? 0 : 1);
         if (undertaking != null) {
             put(out, undertaking.change());
@@ -63,10 +63,10 @@ final class MembershipCodec {
                 dropping(in));
     }
 
-    private static @Nullable Undertaking undertaking(Input in) throws MalformedException {
-        return new Undertaking(
+    private static @Nullable PendingRingChange undertaking(Input in) throws MalformedException {
+        return new PendingRingChange(
                 change(in),
-                AgreedCodec.nth(List.of(Undertaking.Step.values()), in.u8()),
+                MetadataCodec.nth(List.of(PendingRingChange.Step.values()), in.u8()),
                 flag(in),
                 ring(in));
     }

@@ -2,7 +2,7 @@
  * The cluster metadata (members, ring, addresses, disks and bucket properties), and the commands
  * that change it.
  *
- * <p>Start with {@link coterie.replication.agreed.AgreedState}, then {@link
+ * <p>Start with {@link coterie.replication.agreed.ClusterMetadata}, then {@link
  * coterie.replication.agreed.Command}. The package has only values and pure functions, and is
  * independent of the consensus protocol.
  */

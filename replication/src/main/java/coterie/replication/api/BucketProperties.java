@@ -14,7 +14,12 @@ import coterie.storage.StoredRecord;
  *     written
  */
 public record BucketProperties(
-        int n, Count r, Count w, Quorum.Kind kind, Conflict conflict, CopyCounts earlierN) {
+        int n,
+        ReplicaCount r,
+        ReplicaCount w,
+        Quorum.Kind kind,
+        Conflict conflict,
+        ReplicationFactors earlierN) {
 
     /** How concurrent values are resolved. The ordinals are stored: append only. */
     public enum Conflict {
@@ -27,7 +32,11 @@ public record BucketProperties(
     /** Of a bucket whose properties nobody has set. */
     public static final BucketProperties DEFAULT =
             new BucketProperties(
-                    3, Count.Word.QUORUM, Count.Word.QUORUM, Quorum.Kind.SLOPPY, Conflict.SIBLINGS);
+                    3,
+                    ReplicaCount.Word.QUORUM,
+                    ReplicaCount.Word.QUORUM,
+                    Quorum.Kind.SLOPPY,
+                    Conflict.SIBLINGS);
 
     /**
      * @throws IllegalArgumentException where n is out of range, or a number of replies or
@@ -46,17 +55,18 @@ public record BucketProperties(
     }
 
     /** Of a bucket that has had no other n. */
-    public BucketProperties(int n, Count r, Count w, Quorum.Kind kind, Conflict conflict) {
-        this(n, r, w, kind, conflict, CopyCounts.NONE);
+    public BucketProperties(
+            int n, ReplicaCount r, ReplicaCount w, Quorum.Kind kind, Conflict conflict) {
+        this(n, r, w, kind, conflict, ReplicationFactors.NONE);
     }
 
     /** The same, of a bucket that has had these numbers of replicas. */
-    public BucketProperties after(CopyCounts had) {
+    public BucketProperties after(ReplicationFactors had) {
         return new BucketProperties(n, r, w, kind, conflict, had.without(n));
     }
 
-    private static void check(String name, Count count, int n) {
-        if (count instanceof Count.Exactly exactly
+    private static void check(String name, ReplicaCount count, int n) {
+        if (count instanceof ReplicaCount.Exactly exactly
                 && (exactly.value() < 1 || exactly.value() > n)) {
             throw new IllegalArgumentException(
                     name + " " + exactly.value() + " is not in 1 to " + n + ", the bucket's n");

@@ -19,17 +19,17 @@ public record GetRequest(
         Key key,
         @Nullable CausalContext atLeast,
         @Nullable Integer n,
-        @Nullable Count r,
+        @Nullable ReplicaCount r,
         Quorum.@Nullable Kind kind,
         long timeoutNanos,
-        @Nullable Trace trace) {
+        @Nullable RequestTrace trace) {
 
     /** One that is not traced. */
     public GetRequest(
             Key key,
             @Nullable CausalContext atLeast,
             @Nullable Integer n,
-            @Nullable Count r,
+            @Nullable ReplicaCount r,
             Quorum.@Nullable Kind kind,
             long timeoutNanos) {
         this(key, atLeast, n, r, kind, timeoutNanos, null);

@@ -19,7 +19,7 @@ public record ListRequest(
         byte[] prefix,
         byte @Nullable [] after,
         int limit,
-        @Nullable Count r,
+        @Nullable ReplicaCount r,
         long timeoutNanos) {
 
     /** The most keys of one answer. */

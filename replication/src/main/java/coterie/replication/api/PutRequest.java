@@ -25,10 +25,10 @@ public record PutRequest(
         @Nullable CausalContext seen,
         @Nullable Long latestMillis,
         @Nullable Integer n,
-        @Nullable Count w,
+        @Nullable ReplicaCount w,
         Quorum.@Nullable Kind kind,
         long timeoutNanos,
-        @Nullable Trace trace) {
+        @Nullable RequestTrace trace) {
 
     /** One whose client was told of no time, and that is not traced. */
     public PutRequest(
@@ -36,7 +36,7 @@ public record PutRequest(
             Value value,
             @Nullable CausalContext seen,
             @Nullable Integer n,
-            @Nullable Count w,
+            @Nullable ReplicaCount w,
             Quorum.@Nullable Kind kind,
             long timeoutNanos) {
         this(key, value, seen, null, n, w, kind, timeoutNanos, null);
@@ -53,7 +53,7 @@ public record PutRequest(
     }
 
     /** The same write, followed by the trace. */
-    public PutRequest tracedBy(Trace follower) {
+    public PutRequest tracedBy(RequestTrace follower) {
         return new PutRequest(key, value, seen, latestMillis, n, w, kind, timeoutNanos, follower);
     }
 }

@@ -15,11 +15,11 @@ public sealed interface ReadOutcome permits ReadOutcome.Read, Failure {
      * @param latestMillis with last-write-wins, the greatest write time of the merged record, if
      *     any; otherwise null
      */
-    record Read(Siblings siblings, Evidence evidence, @Nullable Long latestMillis)
+    record Read(Siblings siblings, QuorumReceipt evidence, @Nullable Long latestMillis)
             implements ReadOutcome {
 
         /** In a bucket that keeps siblings. */
-        public Read(Siblings siblings, Evidence evidence) {
+        public Read(Siblings siblings, QuorumReceipt evidence) {
             this(siblings, evidence, null);
         }
 

@@ -1,6 +1,6 @@
 package coterie.replication.api;
 
-import coterie.replication.register.State;
+import coterie.replication.register.RegisterState;
 import coterie.ring.Epoch;
 
 /** The response of a strong key's register, before any intent in it is resolved. */
@@ -12,5 +12,5 @@ public sealed interface RegisterOutcome permits StrongOutcome, RegisterOutcome.S
      * @param state with its values where the request was a read without a token
      * @param epoch in which its replicas answered
      */
-    record Seen(State state, Epoch epoch) implements RegisterOutcome {}
+    record Seen(RegisterState state, Epoch epoch) implements RegisterOutcome {}
 }

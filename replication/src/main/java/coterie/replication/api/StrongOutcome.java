@@ -1,7 +1,7 @@
 package coterie.replication.api;
 
-import coterie.replication.register.Fence;
-import coterie.replication.register.State;
+import coterie.replication.register.FencingToken;
+import coterie.replication.register.RegisterState;
 import coterie.replication.register.Version;
 import coterie.storage.version.Content;
 import org.jspecify.annotations.Nullable;
@@ -11,12 +11,12 @@ public sealed interface StrongOutcome extends RegisterOutcome
         permits StrongOutcome.Found,
                 StrongOutcome.Absent,
                 StrongOutcome.Changed,
-                StrongOutcome.Refusal,
+                StrongOutcome.Rejection,
                 StrongOutcome.IdInUse,
                 Failure {
 
     /** What a reader finds in a state. */
-    static StrongOutcome of(State state) {
+    static StrongOutcome of(RegisterState state) {
         Version version = state.version();
         Content content = state.content();
         return version == null || content == null ? Absent.ABSENT : new Found(version, content);
@@ -48,14 +48,14 @@ public sealed interface StrongOutcome extends RegisterOutcome
     record Changed(@Nullable Version version) implements StrongOutcome {}
 
     /** The key's state does not permit the request. */
-    sealed interface Refusal extends StrongOutcome {}
+    sealed interface Rejection extends StrongOutcome {}
 
     /**
      * The condition did not hold, and nothing was changed.
      *
      * @param present the version of the value that was there, or null where there was none
      */
-    record ConditionFailed(@Nullable Version present) implements Refusal {}
+    record ConditionFailed(@Nullable Version present) implements Rejection {}
 
     /**
      * The key is fenced, and the request had a lower fencing token or one of another lock. Nothing
@@ -63,7 +63,7 @@ public sealed interface StrongOutcome extends RegisterOutcome
      *
      * @param by the highest fencing token that the key has seen
      */
-    record Fenced(Fence by) implements Refusal {}
+    record Fenced(FencingToken by) implements Rejection {}
 
     /** Another change of the key, or another transaction, has had this id. Nothing was changed. */
     enum IdInUse implements StrongOutcome, TransactionOutcome {

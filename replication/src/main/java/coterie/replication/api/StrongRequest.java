@@ -1,12 +1,12 @@
 package coterie.replication.api;
 
 import coterie.replication.register.Condition;
-import coterie.replication.register.Fence;
+import coterie.replication.register.FencingToken;
 import coterie.replication.register.Intent;
-import coterie.replication.register.Outcome;
-import coterie.replication.register.State;
+import coterie.replication.register.RegisterOperation;
+import coterie.replication.register.RegisterResult;
+import coterie.replication.register.RegisterState;
 import coterie.replication.register.Version;
-import coterie.replication.register.Wish;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
@@ -27,16 +27,16 @@ import org.jspecify.annotations.Nullable;
 public record StrongRequest(
         Key key,
         @Nullable Action action,
-        @Nullable Fence fence,
+        @Nullable FencingToken fence,
         long timeoutNanos,
-        @Nullable Trace trace) {
+        @Nullable RequestTrace trace) {
 
     /** The most bytes of a value whatever the settings say: each promise rewrites and sends it. */
     public static final int MAX_VALUE_BYTES = 4 << 20;
 
     /** One that is not traced. */
     public StrongRequest(
-            Key key, @Nullable Action action, @Nullable Fence fence, long timeoutNanos) {
+            Key key, @Nullable Action action, @Nullable FencingToken fence, long timeoutNanos) {
         this(key, action, fence, timeoutNanos, null);
     }
 
@@ -102,14 +102,17 @@ public record StrongRequest(
     }
 
     /** What the register is asked for, without the request id. */
-    public Wish wish(Supplier<Version> versions) {
+    public RegisterOperation wish(Supplier<Version> versions) {
         return switch (action) {
-            case null -> new Wish.Read(fence);
-            case Inspect _ -> new Wish.Read(fence);
+            case null -> new RegisterOperation.Read(fence);
+            case Inspect _ -> new RegisterOperation.Read(fence);
             case Change change ->
-                    new Wish.Write(versions.get(), change.condition(), change.content(), fence);
-            case Intend intend -> new Wish.Intend(intend.intent(), intend.condition(), fence);
-            case Resolve resolve -> new Wish.Resolve(resolve.attempt(), resolve.isCommitted());
+                    new RegisterOperation.Write(
+                            versions.get(), change.condition(), change.content(), fence);
+            case Intend intend ->
+                    new RegisterOperation.Intend(intend.intent(), intend.condition(), fence);
+            case Resolve resolve ->
+                    new RegisterOperation.Resolve(resolve.attempt(), resolve.isCommitted());
         };
     }
 
@@ -119,19 +122,19 @@ public record StrongRequest(
      * @param notMet says which replicas were missing
      */
     public RegisterOutcome answer(
-            Outcome outcome, Epoch epoch, Function<Failure.Outcome, Failure> notMet) {
+            RegisterResult outcome, Epoch epoch, Function<Failure.Outcome, Failure> notMet) {
         return switch (outcome) {
-            case Outcome.Found(State state) ->
+            case RegisterResult.Found(RegisterState state) ->
                     action == null && state.intent() == null
                             ? StrongOutcome.of(state)
                             : new RegisterOutcome.Seen(state, epoch);
-            case Outcome.Written written -> new StrongOutcome.Changed(written.version());
-            case Outcome.ConditionFailed failed ->
+            case RegisterResult.Written written -> new StrongOutcome.Changed(written.version());
+            case RegisterResult.ConditionFailed failed ->
                     new StrongOutcome.ConditionFailed(failed.present());
-            case Outcome.Fenced fenced -> new StrongOutcome.Fenced(fenced.by());
-            case Outcome.IdInUse _ -> StrongOutcome.IdInUse.ID_IN_USE;
-            case Outcome.Unknown _ -> notMet.apply(Failure.Outcome.UNKNOWN);
-            case Outcome.NotDone _, Outcome.AskArchive _ ->
+            case RegisterResult.Fenced fenced -> new StrongOutcome.Fenced(fenced.by());
+            case RegisterResult.IdInUse _ -> StrongOutcome.IdInUse.ID_IN_USE;
+            case RegisterResult.Unknown _ -> notMet.apply(Failure.Outcome.UNKNOWN);
+            case RegisterResult.NotDone _, RegisterResult.AskArchive _ ->
                     notMet.apply(Failure.Outcome.NOTHING_DONE);
         };
     }

@@ -17,5 +17,5 @@ public sealed interface TransactionOutcome
     record Committed(Version version) implements TransactionOutcome {}
 
     /** Nothing was changed, because of this key. */
-    record Refused(Key key, StrongOutcome.Refusal why) implements TransactionOutcome {}
+    record Refused(Key key, StrongOutcome.Rejection why) implements TransactionOutcome {}
 }

@@ -1,7 +1,7 @@
 package coterie.replication.api;
 
 import coterie.replication.register.Condition;
-import coterie.replication.register.Fence;
+import coterie.replication.register.FencingToken;
 import coterie.ring.Key;
 import coterie.storage.version.Value;
 import java.util.Comparator;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param timeoutNanos the timeout, counted from when the node accepts the request
  */
 public record TransactionRequest(
-        String id, List<Part> parts, @Nullable Fence fence, long timeoutNanos) {
+        String id, List<Part> parts, @Nullable FencingToken fence, long timeoutNanos) {
 
     /** The most keys of a transaction or a snapshot. */
     public static final int MAX_KEYS = 64;

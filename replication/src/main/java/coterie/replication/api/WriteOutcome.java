@@ -13,15 +13,15 @@ public sealed interface WriteOutcome permits WriteOutcome.Written, WriteOutcome.
      * @param context for the client's next write: covers what it has seen and what it wrote
      * @param latestMillis the time of the write where the last write wins, null elsewhere
      */
-    record Written(CausalContext context, Evidence evidence, @Nullable Long latestMillis)
+    record Written(CausalContext context, QuorumReceipt evidence, @Nullable Long latestMillis)
             implements WriteOutcome {
 
         /** In a bucket that keeps siblings. */
-        public Written(CausalContext context, Evidence evidence) {
+        public Written(CausalContext context, QuorumReceipt evidence) {
             this(context, evidence, null);
         }
     }
 
     /** The coordinating replica rejected the write. Nothing was changed anywhere. */
-    record Refused(Change.Refuse reason) implements WriteOutcome {}
+    record Refused(Change.WriteRejection reason) implements WriteOutcome {}
 }

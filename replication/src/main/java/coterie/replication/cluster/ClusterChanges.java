@@ -14,10 +14,10 @@ public interface ClusterChanges {
      * @param timeoutNanos how long to try
      * @param listener hears once how it ended, on the mailbox of a shard
      */
-    void propose(Command command, long timeoutNanos, Consumer<Decision> listener);
+    void propose(Command command, long timeoutNanos, Consumer<ProposalResult> listener);
 
     /** Who agrees, as far as this node knows. */
-    AgreementView metadataLog();
+    MetadataLogView metadataLog();
 
     /**
      * Whether commands may be proposed that version 0.2.0 would skip.

@@ -1,6 +1,6 @@
 package coterie.replication.cluster;
 
-import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.message.TransferStatus;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
@@ -17,7 +17,7 @@ public interface ClusterView {
     NodeId self();
 
     /** What the cluster agreed on, as far as it knows. */
-    AgreedState agreed();
+    ClusterMetadata agreed();
 
     /** The rings that its requests go by. */
     Topology topology();

@@ -1,8 +1,8 @@
 package coterie.replication.cluster;
 
-import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.agreed.Command;
-import coterie.replication.agreed.Disk;
+import coterie.replication.agreed.RegisteredDisk;
 import coterie.replication.shard.Backoff;
 import coterie.replication.shard.Environment;
 import coterie.ring.NodeId;
@@ -29,7 +29,7 @@ public final class DiskRegistration implements DiskRegistry {
     private static final Backoff RETRIES = new Backoff(500_000_000L, 20_000_000_000L);
 
     private final NodeId self;
-    private final Agreement metadataLog;
+    private final MetadataLog metadataLog;
     private final Environment environment;
     private final int copies;
     private final BooleanSupplier allUnderstand;
@@ -46,7 +46,7 @@ public final class DiskRegistration implements DiskRegistry {
      */
     public DiskRegistration(
             NodeId self,
-            Agreement metadataLog,
+            MetadataLog metadataLog,
             Environment environment,
             int copies,
             BooleanSupplier allUnderstand) {
@@ -76,13 +76,13 @@ public final class DiskRegistration implements DiskRegistry {
     /** Whether the log has the very disk that this node has. */
     boolean isRegistered() {
         Long mine = disk;
-        AgreedState state = metadataLog.state();
-        Disk agreed = state == null ? null : state.strong().disks().get(self);
+        ClusterMetadata state = metadataLog.state();
+        RegisteredDisk agreed = state == null ? null : state.strong().disks().get(self);
         return mine != null && agreed != null && agreed.id() == mine;
     }
 
     private boolean areCopiesAgreed() {
-        AgreedState state = metadataLog.state();
+        ClusterMetadata state = metadataLog.state();
         return state != null && state.strong().areAgreed();
     }
 
@@ -103,7 +103,7 @@ public final class DiskRegistration implements DiskRegistry {
 
     private @Nullable Command due() {
         Long mine = disk;
-        AgreedState state = metadataLog.state();
+        ClusterMetadata state = metadataLog.state();
         if (mine == null || state == null || !state.membership().states().containsKey(self)) {
             return null;
         }

@@ -1,12 +1,12 @@
 package coterie.replication.cluster;
 
 import coterie.consensus.Snapshot;
-import coterie.replication.agreed.Address;
-import coterie.replication.agreed.AgreedCodec;
 import coterie.replication.agreed.HostPort;
-import coterie.replication.cluster.JoinAnswer.Joined;
-import coterie.replication.cluster.JoinAnswer.Reason;
-import coterie.replication.cluster.JoinAnswer.Refused;
+import coterie.replication.agreed.MemberAddress;
+import coterie.replication.agreed.MetadataCodec;
+import coterie.replication.cluster.JoinResponse.Joined;
+import coterie.replication.cluster.JoinResponse.Reason;
+import coterie.replication.cluster.JoinResponse.Refused;
 import coterie.replication.paxos.PaxosCodec;
 import coterie.ring.ClusterId;
 import coterie.ring.Member;
@@ -16,7 +16,7 @@ import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
 
 /**
- * Encodes and decodes {@link JoinRequest} and {@link JoinAnswer}. The format version comes first,
+ * Encodes and decodes {@link JoinRequest} and {@link JoinResponse}. The format version comes first,
  * then the components in order. An absent string is encoded as empty. Fields that later versions
  * append are ignored.
  */
@@ -36,7 +36,7 @@ public final class JoinCodec {
     /** What this program can read. */
     public static JoinRequest.Formats formats() {
         return new JoinRequest.Formats(
-                AgreedCodec.STATE_FORMAT, AgreedCodec.COMMAND_FORMAT, PaxosCodec.FORMAT);
+                MetadataCodec.STATE_FORMAT, MetadataCodec.COMMAND_FORMAT, PaxosCodec.FORMAT);
     }
 
     /** The bytes of a request. */
@@ -80,7 +80,7 @@ public final class JoinCodec {
             JoinRequest.Formats formats = new JoinRequest.Formats(in.u8(), in.u8(), in.u8());
             return new JoinRequest(
                     member,
-                    new Address(peer, http.isEmpty() ? null : HostPort.parse(http)),
+                    new MemberAddress(peer, http.isEmpty() ? null : HostPort.parse(http)),
                     replaces.isEmpty() ? null : new NodeId(replaces),
                     cluster.isEmpty() ? null : new ClusterId(cluster),
                     formats,
@@ -91,7 +91,7 @@ public final class JoinCodec {
     }
 
     /** The bytes of an answer. */
-    public static byte[] encode(JoinAnswer answer) {
+    public static byte[] encode(JoinResponse answer) {
         Output out = new Output();
         out.u8(FORMAT);
         switch (answer) {
@@ -115,7 +115,7 @@ public final class JoinCodec {
      *
      * @throws MalformedException where they are none, or of another version
      */
-    public static JoinAnswer decodeAnswer(byte[] bytes) throws MalformedException {
+    public static JoinResponse decodeAnswer(byte[] bytes) throws MalformedException {
         Input in = new Input(bytes);
         checkFormat("join response", in.u8());
         int kind = in.u8();

@@ -1,7 +1,7 @@
 package coterie.replication.cluster;
 
-import coterie.replication.agreed.Address;
-import coterie.replication.agreed.AgreedCodec;
+import coterie.replication.agreed.MemberAddress;
+import coterie.replication.agreed.MetadataCodec;
 import coterie.ring.ClusterId;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record JoinRequest(
         Member member,
-        Address address,
+        MemberAddress address,
         @Nullable NodeId replaces,
         @Nullable ClusterId cluster,
         Formats formats,
@@ -30,11 +30,11 @@ public record JoinRequest(
     /** Of a node that runs this program. */
     public JoinRequest(
             Member member,
-            Address address,
+            MemberAddress address,
             @Nullable NodeId replaces,
             @Nullable ClusterId cluster,
             Formats formats) {
-        this(member, address, replaces, cluster, formats, AgreedCodec.NEWEST_STATE_FORMAT);
+        this(member, address, replaces, cluster, formats, MetadataCodec.NEWEST_STATE_FORMAT);
     }
 
     /**
@@ -59,7 +59,7 @@ public record JoinRequest(
     }
 
     /** Whether whoever asks is going to be found where a member is found. */
-    boolean isFrom(Address known) {
+    boolean isFrom(MemberAddress known) {
         return address.peer().equals(known.peer());
     }
 }

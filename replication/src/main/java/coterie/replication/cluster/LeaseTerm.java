@@ -1,8 +1,8 @@
 package coterie.replication.cluster;
 
-import coterie.replication.agreed.AgreedLease;
-import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.agreed.Command;
+import coterie.replication.agreed.LeaseMetadata;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +19,7 @@ public final class LeaseTerm {
     static final long DRIFT_DIVISOR = 100;
 
     private final long configuredNanos;
-    private AgreedLease lease;
+    private LeaseMetadata lease;
 
     /**
      * @param configuredNanos this node's setting, by a clock that is right
@@ -27,17 +27,17 @@ public final class LeaseTerm {
      */
     public LeaseTerm(long configuredNanos) {
         this.configuredNanos = configuredNanos;
-        this.lease = new AgreedLease(configuredNanos, configuredNanos);
+        this.lease = new LeaseMetadata(configuredNanos, configuredNanos);
     }
 
     /** Follows the cluster, and returns whether the length of this node's leases has changed. */
-    boolean adopt(@Nullable AgreedLease agreed) {
+    boolean adopt(@Nullable LeaseMetadata agreed) {
         long before = nanos();
-        long usual = AgreedLease.DEFAULT.heldNanos();
+        long usual = LeaseMetadata.DEFAULT.heldNanos();
         lease =
                 agreed != null
                         ? agreed
-                        : new AgreedLease(
+                        : new LeaseMetadata(
                                 Math.min(configuredNanos, usual), Math.max(configuredNanos, usual));
         return nanos() != before;
     }
@@ -47,8 +47,8 @@ public final class LeaseTerm {
      *
      * @param hasPassed whether every member has adopted the epoch, or holds no lease
      */
-    @Nullable Command due(AgreedState state, boolean hasPassed) {
-        AgreedLease agreed = Objects.requireNonNullElse(state.lease(), AgreedLease.DEFAULT);
+    @Nullable Command due(ClusterMetadata state, boolean hasPassed) {
+        LeaseMetadata agreed = Objects.requireNonNullElse(state.lease(), LeaseMetadata.DEFAULT);
         boolean isDue =
                 agreed.heldNanos() != configuredNanos
                         || (hasPassed && agreed.awaitedNanos() != configuredNanos);

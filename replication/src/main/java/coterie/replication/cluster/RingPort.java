@@ -5,7 +5,7 @@ import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import org.jspecify.annotations.Nullable;
 
-/** The node services that {@link RingDuties} needs. Used on the first shard's mailbox. */
+/** The node services that {@link RingController} needs. Used on the first shard's mailbox. */
 public interface RingPort {
 
     /**

@@ -1,8 +1,8 @@
 package coterie.replication.cluster;
 
-import coterie.replication.agreed.Address;
-import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.agreed.Command;
+import coterie.replication.agreed.MemberAddress;
 import coterie.replication.shard.Backoff;
 import coterie.replication.shard.Environment;
 import coterie.ring.ClusterId;
@@ -13,14 +13,14 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /** Records in the cluster metadata what only a starting node knows. Runs on the first shard. */
-public record StartupProposals(NodeId self, Agreement metadataLog, Environment environment) {
+public record StartupProposals(NodeId self, MetadataLog metadataLog, Environment environment) {
 
     private static final long TIMEOUT_NANOS = 20_000_000_000L;
 
     /** The jitter keeps initial members that start together from colliding again. */
     private static final Backoff PAUSE = new Backoff(2_000_000_000L, 2_000_000_000L);
 
-    public void address(Address own) {
+    public void address(MemberAddress own) {
         propose(
                 new Command.Relocate(self, own),
                 state -> own.equals(state.addresses().getOrDefault(self, own)),
@@ -29,7 +29,7 @@ public record StartupProposals(NodeId self, Agreement metadataLog, Environment e
 
     /** Initial members begin in the default zone. Any other zone was set by an operator. */
     public void zone(String zone) {
-        Predicate<AgreedState> isSet =
+        Predicate<ClusterMetadata> isSet =
                 state -> {
                     Member member = state.membership().member(self);
                     return member == null
@@ -51,8 +51,10 @@ public record StartupProposals(NodeId self, Agreement metadataLog, Environment e
     }
 
     private void propose(
-            Command command, Predicate<AgreedState> isDone, Predicate<AgreedState> isPossible) {
-        AgreedState state = Objects.requireNonNull(metadataLog.state());
+            Command command,
+            Predicate<ClusterMetadata> isDone,
+            Predicate<ClusterMetadata> isPossible) {
+        ClusterMetadata state = Objects.requireNonNull(metadataLog.state());
         if (isDone.test(state)) {
             return;
         }
@@ -64,7 +66,7 @@ public record StartupProposals(NodeId self, Agreement metadataLog, Environment e
                     TIMEOUT_NANOS,
                     decision ->
                             environment.after(
-                                    decision instanceof Decision.Agreed ? 0 : pause, again));
+                                    decision instanceof ProposalResult.Agreed ? 0 : pause, again));
         } else {
             environment.after(pause, again);
         }

@@ -27,7 +27,7 @@ public final class Gossiper {
     private final GossipPort port;
     private final GossipListener listener;
     private final LocalHealth health;
-    private final Standings standings;
+    private final LivenessTable standings;
     private final Prober prober;
     private Epoch highest;
     private long comparison = NO_COMPARISON;
@@ -47,7 +47,7 @@ public final class Gossiper {
         this.listener = listener;
         this.highest = port.epoch();
         this.health = new LocalHealth(port, settings.worstHealth());
-        this.standings = new Standings(self, members, settings, port, listener, health);
+        this.standings = new LivenessTable(self, members, settings, port, listener, health);
         this.prober = new Prober(settings, port, standings, health);
     }
 
@@ -81,7 +81,7 @@ public final class Gossiper {
      * is reachable again when it has answered a ping.
      */
     public void disconnected(NodeId member) {
-        Standing standing = standings.of(member);
+        MemberLiveness standing = standings.of(member);
         if (standing != null) {
             standings.lost(standing);
         }
@@ -132,7 +132,7 @@ public final class Gossiper {
     }
 
     private void heardLoad(NodeId from, int load) {
-        Standing standing = standings.of(from);
+        MemberLiveness standing = standings.of(from);
         if (standing != null) {
             standing.load(load);
         }
@@ -187,13 +187,13 @@ public final class Gossiper {
 
     /** What is said of the member; of this node itself, and of strangers, nothing bad. */
     public Rumour.State stateOf(NodeId member) {
-        Standing standing = standings.of(member);
+        MemberLiveness standing = standings.of(member);
         return standing == null ? Rumour.State.ALIVE : standing.rumour().state();
     }
 
     /** The member's own number, as far as this node has heard. */
     public long incarnationOf(NodeId member) {
-        Standing standing = standings.of(member);
+        MemberLiveness standing = standings.of(member);
         return standing == null ? standings.own().incarnation() : standing.rumour().incarnation();
     }
 
@@ -204,13 +204,13 @@ public final class Gossiper {
 
     /** Whether this node can reach the member, as far as it knows. */
     public boolean isReachable(NodeId member) {
-        Standing standing = standings.of(member);
+        MemberLiveness standing = standings.of(member);
         return standing == null || standing.isReachable();
     }
 
     /** How busy the member was when it last spoke to this node, 0 to 255; 0 if it never did. */
     public int loadOf(NodeId member) {
-        Standing standing = standings.of(member);
+        MemberLiveness standing = standings.of(member);
         return standing == null ? 0 : standing.load();
     }
 

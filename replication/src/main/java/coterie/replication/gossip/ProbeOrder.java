@@ -14,11 +14,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class ProbeOrder {
 
-    private final List<Standing> order;
+    private final List<MemberLiveness> order;
     private final RandomGenerator random;
     private int next;
 
-    ProbeOrder(List<Standing> members, RandomGenerator random) {
+    ProbeOrder(List<MemberLiveness> members, RandomGenerator random) {
         this.order = new ArrayList<>(members);
         this.random = random;
         this.next = order.size();
@@ -28,8 +28,8 @@ final class ProbeOrder {
      * From now on these are the members, whatever they were before. New ones come somewhere in what
      * is left of the present round.
      */
-    void membersAre(List<Standing> members) {
-        Set<Standing> kept = Collections.newSetFromMap(new IdentityHashMap<>());
+    void membersAre(List<MemberLiveness> members) {
+        Set<MemberLiveness> kept = Collections.newSetFromMap(new IdentityHashMap<>());
         kept.addAll(members);
         for (int i = order.size() - 1; i >= 0; i--) {
             if (!kept.remove(order.get(i))) {
@@ -39,7 +39,7 @@ final class ProbeOrder {
                 }
             }
         }
-        for (Standing member : members) {
+        for (MemberLiveness member : members) {
             if (kept.contains(member)) {
                 order.add(random.nextInt(next, order.size() + 1), member);
             }
@@ -47,13 +47,13 @@ final class ProbeOrder {
     }
 
     /** The next one that is not dead, or null if there is none. */
-    @Nullable Standing next() {
+    @Nullable MemberLiveness next() {
         for (int tried = 0; tried < order.size(); tried++) {
             if (next == order.size()) {
                 shuffle();
                 next = 0;
             }
-            Standing standing = order.get(next++);
+            MemberLiveness standing = order.get(next++);
             if (!standing.isDead()) {
                 return standing;
             }
@@ -64,11 +64,11 @@ final class ProbeOrder {
     /**
      * Some that can be reached and are not this one, at random: as many as asked for, if there are.
      */
-    List<Standing> some(int count, @Nullable Standing but) {
-        List<Standing> chosen = new ArrayList<>(count);
+    List<MemberLiveness> some(int count, @Nullable MemberLiveness but) {
+        List<MemberLiveness> chosen = new ArrayList<>(count);
         int start = order.isEmpty() ? 0 : random.nextInt(order.size());
         for (int i = 0; i < order.size() && chosen.size() < count; i++) {
-            Standing standing = order.get((start + i) % order.size());
+            MemberLiveness standing = order.get((start + i) % order.size());
             if (standing != but && standing.isIntact()) {
                 chosen.add(standing);
             }
@@ -80,7 +80,7 @@ final class ProbeOrder {
     private void shuffle() {
         for (int i = order.size() - 1; i > 0; i--) {
             int other = random.nextInt(i + 1);
-            Standing standing = order.get(i);
+            MemberLiveness standing = order.get(i);
             order.set(i, order.get(other));
             order.set(other, standing);
         }

@@ -28,33 +28,33 @@ final class Prober {
 
     private final GossipSettings settings;
     private final GossipPort port;
-    private final Standings standings;
+    private final LivenessTable standings;
     private final LocalHealth health;
     private final ProbeOrder order;
-    private final OpenPings pings;
+    private final PendingPings pings;
     private @Nullable Probe current;
     private long sequence;
 
     private static final class Probe {
-        private final Standing target;
+        private final MemberLiveness target;
         private final long id;
         private final Set<NodeId> silentRelays = new TreeSet<>();
         private boolean hasRelays;
         private boolean answered;
 
-        Probe(Standing target, long id) {
+        Probe(MemberLiveness target, long id) {
             this.target = target;
             this.id = id;
         }
     }
 
-    Prober(GossipSettings settings, GossipPort port, Standings standings, LocalHealth health) {
+    Prober(GossipSettings settings, GossipPort port, LivenessTable standings, LocalHealth health) {
         this.settings = settings;
         this.port = port;
         this.standings = standings;
         this.health = health;
         this.order = new ProbeOrder(standings.others(), port.random());
-        this.pings = new OpenPings(TIMEOUT_INTERVALS * settings.probeIntervalNanos());
+        this.pings = new PendingPings(TIMEOUT_INTERVALS * settings.probeIntervalNanos());
         // Ids of this process must not be taken for those of its predecessor.
         this.sequence = port.random().nextLong() >>> (Message.SHARD_BITS + 2);
     }
@@ -76,7 +76,7 @@ final class Prober {
     private void turn() {
         conclude();
         long intervalNanos = health.stretched(settings.probeIntervalNanos());
-        Standing target = order.next();
+        MemberLiveness target = order.next();
         if (target != null) {
             Probe probe = new Probe(target, ping(target, null));
             current = probe;
@@ -103,8 +103,8 @@ final class Prober {
         if (probe.answered || probe != current) {
             return;
         }
-        List<Standing> relays = order.some(GossipSettings.RELAYS, probe.target);
-        for (Standing relay : relays) {
+        List<MemberLiveness> relays = order.some(GossipSettings.RELAYS, probe.target);
+        for (MemberLiveness relay : relays) {
             NodeId other = relay.member();
             probe.hasRelays = true;
             probe.silentRelays.add(other);
@@ -127,7 +127,7 @@ final class Prober {
 
     /** Pings a member outside of its turn. */
     void greet(NodeId member) {
-        Standing standing = standings.of(member);
+        MemberLiveness standing = standings.of(member);
         if (standing != null) {
             ping(standing, null);
         }
@@ -135,7 +135,7 @@ final class Prober {
 
     /** Some member that can be reached, or null if there is none. */
     @Nullable NodeId anybody() {
-        List<Standing> some = order.some(1, null);
+        List<MemberLiveness> some = order.some(1, null);
         return some.isEmpty() ? null : some.getFirst().member();
     }
 
@@ -147,10 +147,10 @@ final class Prober {
         order.some(GossipSettings.WITNESSES, null).forEach(witness -> ping(witness, null));
     }
 
-    private long ping(Standing target, OpenPings.@Nullable Errand errand) {
+    private long ping(MemberLiveness target, PendingPings.@Nullable Errand errand) {
         long id = nextId();
         if (pings.hasRoom(port.nanos())) {
-            pings.add(id, new OpenPings.Sent(target, port.nanos(), errand));
+            pings.add(id, new PendingPings.Sent(target, port.nanos(), errand));
         }
         NodeId member = target.member();
         port.send(member, new Gossip.Ping(id, port.epoch(), port.load(), standings.tell(member)));
@@ -164,7 +164,7 @@ final class Prober {
 
     /** Takes a member's answer; returns when it was asked for, or null if it was not. */
     @Nullable Long answered(NodeId from, Gossip.Pong pong) {
-        OpenPings.Sent ping = pings.answered(from, pong.id());
+        PendingPings.Sent ping = pings.answered(from, pong.id());
         if (ping == null) {
             return null;
         }
@@ -172,7 +172,7 @@ final class Prober {
             return null;
         }
         standings.answered(ping.target(), ping.atNanos());
-        OpenPings.Errand errand = ping.errand();
+        PendingPings.Errand errand = ping.errand();
         if (errand != null) {
             relay(errand, true);
         }
@@ -192,13 +192,13 @@ final class Prober {
 
     /** Pings a member for somebody who got no answer of it. */
     void relay(NodeId asker, Gossip.PingRequest request) {
-        Standing target = standings.of(request.target());
+        MemberLiveness target = standings.of(request.target());
         if (target == null || !pings.hasRoom(port.nanos())) {
             port.happened(Event.RELAY_REFUSED);
             return;
         }
         port.happened(Event.PROBE_RELAYED);
-        OpenPings.Errand errand = new OpenPings.Errand(asker, request.id());
+        PendingPings.Errand errand = new PendingPings.Errand(asker, request.id());
         long id = ping(target, errand);
         long direct = settings.probeIntervalNanos() / GossipSettings.DIRECT_SHARE;
         port.after(
@@ -210,7 +210,7 @@ final class Prober {
                 });
     }
 
-    private void relay(OpenPings.Errand errand, boolean reached) {
+    private void relay(PendingPings.Errand errand, boolean reached) {
         NodeId asker = errand.asker();
         port.send(
                 asker,

@@ -5,7 +5,7 @@
  * Detection", DSN-W 2018).
  *
  * <p>Start with {@link coterie.replication.gossip.Gossiper}, then {@link
- * coterie.replication.gossip.Prober}, {@link coterie.replication.gossip.Standings}, {@link
+ * coterie.replication.gossip.Prober}, {@link coterie.replication.gossip.LivenessTable}, {@link
  * coterie.replication.gossip.Suspicion} and {@link coterie.replication.gossip.RumourQueue}. The
  * package is a pure state machine behind {@link coterie.replication.gossip.GossipPort}, independent
  * of shards, storage and sockets. It never decides membership: "dead" only means that no node can

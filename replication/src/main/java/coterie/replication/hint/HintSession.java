@@ -1,23 +1,23 @@
 package coterie.replication.hint;
 
-import coterie.replication.shard.Delivery;
+import coterie.replication.shard.DeliveryOperation;
 import coterie.replication.shard.Event;
-import coterie.replication.shard.Holders;
+import coterie.replication.shard.ReplicaPlacement;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.PreferenceList;
-import coterie.storage.Delivered;
-import coterie.storage.Expected;
-import coterie.storage.GiveUp;
+import coterie.storage.ExpectedVersion;
+import coterie.storage.ExpireHint;
 import coterie.storage.Hint;
 import coterie.storage.HintScan;
-import coterie.storage.Owed;
-import coterie.storage.OwedChange;
+import coterie.storage.MarkHintExpirable;
 import coterie.storage.Page;
+import coterie.storage.PendingRepair;
+import coterie.storage.PendingRepairChange;
+import coterie.storage.RemoveDeliveredHint;
 import coterie.storage.Slot;
-import coterie.storage.Uncount;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * have handed over the partition, and would keep whatever arrives later. A node that leaves in the
  * change does not wait. It sends to other nodes whatever it cannot deliver to the target.
  */
-final class HintSession extends Delivery<Boolean> {
+final class HintSession extends DeliveryOperation<Boolean> {
 
     /** The most hints, and bytes of them, that are read ahead. */
     static final int PAGE_HINTS = 256;
@@ -139,7 +139,7 @@ final class HintSession extends Delivery<Boolean> {
 
     /** Whether it is to go to others than its target. */
     private boolean isMisaimed(PartitionId partition, int copies) {
-        Holders holders = shard().holders();
+        ReplicaPlacement holders = shard().holders();
         return holders.isHandingOver()
                 ? !inReach || !holders.isToHold(partition, target, copies)
                 : !holders.isOne(partition, target, copies);
@@ -211,7 +211,7 @@ final class HintSession extends Delivery<Boolean> {
     private void offered(HintScan.Entry entry, boolean isHeld) {
         if (isHeld) {
             shard().happened(Event.HINT_OFFERED);
-            shard().engine().update(slot(entry), new Uncount(expected(entry)), _ -> {});
+            shard().engine().update(slot(entry), new MarkHintExpirable(expected(entry)), _ -> {});
         } else {
             finish(false);
         }
@@ -220,24 +220,30 @@ final class HintSession extends Delivery<Boolean> {
     /** What is given up is noted first: a crash in between must not make the loss a silent one. */
     private void giveUp(HintScan.Entry entry) {
         shard().happened(Event.HINT_EXPIRED);
-        Owed owed =
-                new Owed(shard().rings().partitionOf(entry.key()), target, Owed.Reason.MISSED_HINT);
+        PendingRepair owed =
+                new PendingRepair(
+                        shard().rings().partitionOf(entry.key()),
+                        target,
+                        PendingRepair.Reason.MISSED_HINT);
         Consumer<Boolean> noted =
                 begin(
                         0,
                         _ ->
                                 shard().engine()
-                                        .update(slot(entry), new GiveUp(expected(entry)), _ -> {}));
-        shard().engine().change(new OwedChange.Note(owed), () -> noted.accept(true));
+                                        .update(
+                                                slot(entry),
+                                                new ExpireHint(expected(entry)),
+                                                _ -> {}));
+        shard().engine().change(new PendingRepairChange.Note(owed), () -> noted.accept(true));
     }
 
     private void remove(HintScan.Entry entry) {
         hasMovedAny = true;
-        shard().engine().update(slot(entry), new Delivered(expected(entry)), _ -> {});
+        shard().engine().update(slot(entry), new RemoveDeliveredHint(expected(entry)), _ -> {});
     }
 
-    private static Expected expected(HintScan.Entry entry) {
-        return Expected.of(entry.key(), entry.hint().record());
+    private static ExpectedVersion expected(HintScan.Entry entry) {
+        return ExpectedVersion.of(entry.key(), entry.hint().record());
     }
 
     private Slot slot(HintScan.Entry entry) {

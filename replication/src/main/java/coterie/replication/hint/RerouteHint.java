@@ -1,14 +1,14 @@
 package coterie.replication.hint;
 
-import coterie.replication.shard.Delivery;
-import coterie.replication.shard.Holders;
+import coterie.replication.shard.DeliveryOperation;
+import coterie.replication.shard.ReplicaPlacement;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.HintScan;
-import coterie.storage.Owed;
-import coterie.storage.OwedChange;
+import coterie.storage.PendingRepair;
+import coterie.storage.PendingRepairChange;
 import coterie.storage.StoredRecord;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,9 +27,9 @@ import java.util.function.Consumer;
  *
  * <p>Until then the hint stays unchanged, including its age. Storing a new hint for each replica
  * would make it younger than its content, and a tombstone that supersedes it could be purged
- * ({@link coterie.replication.repair.CollectionProof}).
+ * ({@link coterie.replication.repair.PurgeProof}).
  */
-final class RerouteHint extends Delivery<RerouteHint> {
+final class RerouteHint extends DeliveryOperation<RerouteHint> {
 
     static final long TIMEOUT_NANOS = 10_000_000_000L;
 
@@ -51,7 +51,7 @@ final class RerouteHint extends Delivery<RerouteHint> {
         this.key = hint.key();
         this.record = hint.hint().record();
         PartitionId partition = shard.rings().partitionOf(key);
-        Holders holders = shard.holders();
+        ReplicaPlacement holders = shard.holders();
         this.now = firstOf(holders.now(partition));
         this.isLeaving = holders.isHandingOver();
         this.before = holders.isBeginning() ? List.of() : firstOf(holders.besides(partition));
@@ -119,9 +119,10 @@ final class RerouteHint extends Delivery<RerouteHint> {
 
     private void notePendingRepair(NodeId primary) {
         PartitionId partition = shard().rings().partitionOf(key);
-        Owed owed = new Owed(partition, primary, Owed.Reason.MISSED_HINT);
+        PendingRepair owed =
+                new PendingRepair(partition, primary, PendingRepair.Reason.MISSED_HINT);
         Consumer<Boolean> noted = begin(0, _ -> {});
-        shard().engine().change(new OwedChange.Note(owed), () -> noted.accept(true));
+        shard().engine().change(new PendingRepairChange.Note(owed), () -> noted.accept(true));
     }
 
     @Override

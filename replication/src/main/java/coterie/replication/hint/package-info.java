@@ -2,10 +2,10 @@
  * Hinted handoff: a node stores writes for an unreachable replica, and delivers them when it
  * returns.
  *
- * <p>Start with {@link coterie.replication.hint.HintKeeping}, {@link
+ * <p>Start with {@link coterie.replication.hint.HintWriter}, {@link
  * coterie.replication.hint.HintDelivery} and {@link coterie.replication.hint.HintSession}. {@link
- * coterie.replication.hint.MissedHints} repairs a replica whose hints were lost. The package does
- * not decide which writes become hints.
+ * coterie.replication.hint.DroppedHintRepair} repairs a replica whose hints were lost. The package
+ * does not decide which writes become hints.
  */
 @NullMarked
 package coterie.replication.hint;

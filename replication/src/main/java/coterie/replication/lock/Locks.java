@@ -30,7 +30,7 @@ public final class Locks {
     private static final long MIN_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final LockPort port;
-    private final Sightings sightings = new Sightings();
+    private final LockVersionTimes sightings = new LockVersionTimes();
     private int waiting;
 
     /** Locks that are kept in the strong keys behind the port. */
@@ -66,7 +66,7 @@ public final class Locks {
 
     private final class Operation {
 
-        private final Attempt attempt;
+        private final LockAttempt attempt;
         private final long timeoutNanos;
         private final BooleanSupplier isWanted;
         private final Consumer<LockOutcome> listener;
@@ -81,7 +81,7 @@ public final class Locks {
                 long timeoutNanos,
                 BooleanSupplier isWanted,
                 Consumer<LockOutcome> listener) {
-            this.attempt = new Attempt(request, port.random().nextLong());
+            this.attempt = new LockAttempt(request, port.random().nextLong());
             this.timeoutNanos = timeoutNanos;
             this.isWanted = isWanted;
             this.listener = listener;
@@ -147,10 +147,10 @@ public final class Locks {
                 toRunOutNanos = runsOutAfterNanos(state.ttl()) - seenNanos;
             }
             switch (attempt.next(state, toRunOutNanos <= 0)) {
-                case Attempt.Step.Write write -> write(version, write.next());
-                case Attempt.Step.Answer(LockOutcome.Locked _) when leftToWaitNanos() > 0 ->
+                case LockAttempt.Step.Write write -> write(version, write.next());
+                case LockAttempt.Step.Answer(LockOutcome.Locked _) when leftToWaitNanos() > 0 ->
                         await(toRunOutNanos);
-                case Attempt.Step.Answer answer -> end(answer.outcome());
+                case LockAttempt.Step.Answer answer -> end(answer.outcome());
             }
         }
 

@@ -105,12 +105,12 @@ public sealed interface Gossip extends NodeMessage {
 
         @Override
         public void encode(Output out) {
-            Fields.putNode(out, target);
+            MessageFields.putNode(out, target);
             Rumour.encode(out, rumours);
         }
 
         static PingRequest decode(long id, Epoch epoch, Input in) throws MalformedException {
-            return new PingRequest(id, epoch, Fields.node(in), Rumour.decode(in));
+            return new PingRequest(id, epoch, MessageFields.node(in), Rumour.decode(in));
         }
     }
 

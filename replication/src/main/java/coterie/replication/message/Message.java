@@ -4,7 +4,7 @@ import coterie.ring.Epoch;
 import coterie.storage.codec.Output;
 
 /** A message between nodes. Every message carries its sender's ring epoch. */
-public sealed interface Message permits Request, Reply, NodeMessage {
+public sealed interface Message permits PeerRequest, PeerReply, NodeMessage {
 
     /**
      * Matches a reply to its request: unique at the asking node while its process lives. The lowest

@@ -77,22 +77,22 @@ public final class MessageCodec {
     private static @Nullable Message known(int kind, long id, Epoch epoch, Input in)
             throws MalformedException {
         return switch (kind) {
-            case Request.Read.KIND -> Request.Read.decode(id, epoch, in);
-            case Request.Replicate.KIND -> Request.Replicate.decode(id, epoch, in);
-            case Request.ForwardWrite.KIND -> Request.ForwardWrite.decode(id, epoch, in);
-            case Request.ListKeys.KIND -> Request.ListKeys.decode(id, epoch, in);
-            case Request.Deliver.KIND -> Request.Deliver.decode(id, epoch, in);
-            case Request.Probe.KIND -> Request.Probe.decode(id, epoch, in);
-            case Request.ReportRequest.KIND -> Request.ReportRequest.decode(id, epoch, in);
-            case Reply.Reported.KIND -> new Reply.Reported(id, epoch, in.text());
-            case Reply.HeldReply.KIND -> Reply.HeldReply.decode(id, epoch, in);
-            case Reply.Stored.KIND -> new Reply.Stored(id, epoch);
-            case Reply.Forwarded.KIND -> Reply.Forwarded.decode(id, epoch, in);
-            case Reply.Explained.KIND -> Reply.Explained.decode(id, epoch, in);
-            case Reply.Keys.KIND -> Reply.Keys.decode(id, epoch, in);
-            case Reply.Refused.KIND -> Reply.Refused.decode(id, epoch, in);
-            case Reply.Delivered.KIND -> Reply.Delivered.decode(id, epoch, in);
-            case Reply.Present.KIND -> new Reply.Present(id, epoch);
+            case PeerRequest.Read.KIND -> PeerRequest.Read.decode(id, epoch, in);
+            case PeerRequest.Replicate.KIND -> PeerRequest.Replicate.decode(id, epoch, in);
+            case PeerRequest.ForwardWrite.KIND -> PeerRequest.ForwardWrite.decode(id, epoch, in);
+            case PeerRequest.ListKeys.KIND -> PeerRequest.ListKeys.decode(id, epoch, in);
+            case PeerRequest.Deliver.KIND -> PeerRequest.Deliver.decode(id, epoch, in);
+            case PeerRequest.Probe.KIND -> PeerRequest.Probe.decode(id, epoch, in);
+            case PeerRequest.ReportRequest.KIND -> PeerRequest.ReportRequest.decode(id, epoch, in);
+            case PeerReply.Reported.KIND -> new PeerReply.Reported(id, epoch, in.text());
+            case PeerReply.ReadReply.KIND -> PeerReply.ReadReply.decode(id, epoch, in);
+            case PeerReply.Stored.KIND -> new PeerReply.Stored(id, epoch);
+            case PeerReply.Forwarded.KIND -> PeerReply.Forwarded.decode(id, epoch, in);
+            case PeerReply.TraceSteps.KIND -> PeerReply.TraceSteps.decode(id, epoch, in);
+            case PeerReply.Keys.KIND -> PeerReply.Keys.decode(id, epoch, in);
+            case PeerReply.Refused.KIND -> PeerReply.Refused.decode(id, epoch, in);
+            case PeerReply.Delivered.KIND -> PeerReply.Delivered.decode(id, epoch, in);
+            case PeerReply.Present.KIND -> new PeerReply.Present(id, epoch);
             case RepairRequest.TreeNode.KIND -> RepairRequest.TreeNode.decode(id, epoch, in);
             case RepairRequest.LeafVersions.KIND ->
                     RepairRequest.LeafVersions.decode(id, epoch, in);
@@ -120,25 +120,27 @@ public final class MessageCodec {
             case RegisterRequest.Propose.KIND -> RegisterRequest.Propose.decode(id, epoch, in);
             case RegisterRequest.Fetch.KIND -> RegisterRequest.Fetch.decode(id, epoch, in);
             case RegisterRequest.ListRegisters.KIND ->
-                    new RegisterRequest.ListRegisters(Request.ListKeys.decode(id, epoch, in));
+                    new RegisterRequest.ListRegisters(PeerRequest.ListKeys.decode(id, epoch, in));
             case RegisterRequest.Compare.KIND -> RegisterRequest.Compare.decode(id, epoch, in);
             case RegisterReply.Behind.KIND -> RegisterReply.Behind.decode(id, epoch, in);
             case RegisterReply.Listed.KIND -> RegisterReply.Listed.decode(id, epoch, in);
             case RegisterReply.Registers.KIND -> RegisterReply.Registers.decode(id, epoch, in);
-            case RegisterReply.Said.KIND -> RegisterReply.Said.decode(id, epoch, in);
-            case RegisterReply.Settled.KIND -> RegisterReply.Settled.decode(id, epoch, in);
+            case RegisterReply.AcceptorResponse.KIND ->
+                    RegisterReply.AcceptorResponse.decode(id, epoch, in);
+            case RegisterReply.ProposeReply.KIND ->
+                    RegisterReply.ProposeReply.decode(id, epoch, in);
             case Gossip.Ping.KIND -> Gossip.Ping.decode(id, epoch, in);
             case Gossip.PingRequest.KIND -> Gossip.PingRequest.decode(id, epoch, in);
             case Gossip.PushPull.KIND -> Gossip.PushPull.decode(id, epoch, in);
             case Gossip.Pong.KIND -> Gossip.Pong.decode(id, epoch, in);
             case Gossip.Relayed.KIND -> Gossip.Relayed.decode(id, epoch, in);
             case Gossip.PushPulled.KIND -> Gossip.PushPulled.decode(id, epoch, in);
-            case Consensus.KIND -> Consensus.decode(epoch, in);
+            case ConsensusMessage.KIND -> ConsensusMessage.decode(epoch, in);
             case RingReport.KIND -> RingReport.decode(epoch, in);
             case LeaseGrant.KIND -> LeaseGrant.decode(epoch, in);
-            case Remember.KIND -> Remember.decode(epoch, in);
-            case Position.KIND -> Position.decode(epoch, in);
-            case Remembered.KIND -> Remembered.decode(epoch, in);
+            case WitnessRequest.KIND -> WitnessRequest.decode(epoch, in);
+            case PositionReport.KIND -> PositionReport.decode(epoch, in);
+            case WitnessReply.KIND -> WitnessReply.decode(epoch, in);
             default -> null;
         };
     }

@@ -2,7 +2,13 @@ package coterie.replication.message;
 
 /** A message for a node as a whole rather than for a key. It goes to the node's first shard. */
 public sealed interface NodeMessage extends Message
-        permits Gossip, Consensus, RingReport, LeaseGrant, Remember, Remembered, Position {
+        permits Gossip,
+                ConsensusMessage,
+                RingReport,
+                LeaseGrant,
+                WitnessRequest,
+                WitnessReply,
+                PositionReport {
 
     /** None: what is an answer says itself to what. */
     @Override

@@ -1,7 +1,7 @@
 package coterie.replication.message;
 
-import coterie.replication.api.Evidence;
 import coterie.replication.api.Failure;
+import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.WriteOutcome;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
@@ -67,7 +67,7 @@ final class OutcomeCodec {
         }
     }
 
-    private static void encode(Change.Refuse reason, Output out) {
+    private static void encode(Change.WriteRejection reason, Output out) {
         switch (reason) {
             case Change.TooManySiblings rejected -> {
                 out.u8(TOO_MANY_SIBLINGS);
@@ -103,15 +103,15 @@ final class OutcomeCodec {
             }
             case Failure.NoLease missing -> {
                 out.u8(NO_LEASE);
-                Fields.putNode(out, missing.node());
+                MessageFields.putNode(out, missing.node());
             }
             case Failure.Contended contended -> {
                 out.u8(CONTENDED);
-                Fields.putKey(out, contended.key());
+                MessageFields.putKey(out, contended.key());
             }
             case Failure.UnknownMember unknown -> {
                 out.u8(UNKNOWN_MEMBER);
-                Fields.putNode(out, unknown.node());
+                MessageFields.putNode(out, unknown.node());
             }
         }
     }
@@ -128,9 +128,9 @@ final class OutcomeCodec {
         }
     }
 
-    private static void encode(Evidence evidence, Output out) {
+    private static void encode(QuorumReceipt evidence, Output out) {
         out.u32(evidence.required());
-        Fields.putNode(out, evidence.coordinator());
+        MessageFields.putNode(out, evidence.coordinator());
         out.u64(evidence.epoch().value());
         out.varint(evidence.replicas().size());
         for (Target replica : evidence.replicas()) {
@@ -141,16 +141,16 @@ final class OutcomeCodec {
     private static void putTarget(Output out, Target target) {
         NodeId primary = target.standsInFor();
         out.u8(primary != null ? PRESENT : 0);
-        Fields.putNode(out, target.node());
+        MessageFields.putNode(out, target.node());
         if (primary != null) {
-            Fields.putNode(out, primary);
+            MessageFields.putNode(out, primary);
         }
     }
 
     private static Target target(Input in) throws MalformedException {
         boolean standsIn = (in.u8() & PRESENT) != 0;
-        NodeId node = Fields.node(in);
-        return new Target(node, standsIn ? Fields.node(in) : null);
+        NodeId node = MessageFields.node(in);
+        return new Target(node, standsIn ? MessageFields.node(in) : null);
     }
 
     /** The outcome, or null where it is one of a newer version. */
@@ -168,9 +168,9 @@ final class OutcomeCodec {
             case OVERLOADED -> Failure.Overloaded.OVERLOADED;
             case STORAGE_FULL -> Failure.StorageFull.FULL;
             case NOT_READY -> new Failure.NotReady(in.text());
-            case NO_LEASE -> new Failure.NoLease(Fields.node(in));
-            case CONTENDED -> new Failure.Contended(Fields.key(in));
-            case UNKNOWN_MEMBER -> new Failure.UnknownMember(Fields.node(in));
+            case NO_LEASE -> new Failure.NoLease(MessageFields.node(in));
+            case CONTENDED -> new Failure.Contended(MessageFields.key(in));
+            case UNKNOWN_MEMBER -> new Failure.UnknownMember(MessageFields.node(in));
             default -> null;
         };
     }
@@ -181,16 +181,16 @@ final class OutcomeCodec {
         return new WriteOutcome.Written(context, evidence(in), latestMillis);
     }
 
-    private static Evidence evidence(Input in) throws MalformedException {
+    private static QuorumReceipt evidence(Input in) throws MalformedException {
         int required = in.u32();
-        NodeId coordinator = Fields.node(in);
+        NodeId coordinator = MessageFields.node(in);
         Epoch epoch = new Epoch(in.u64());
         int count = in.count(MIN_TARGET_BYTES);
         List<Target> replicas = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
             replicas.add(target(in));
         }
-        return new Evidence(replicas, required, coordinator, epoch);
+        return new QuorumReceipt(replicas, required, coordinator, epoch);
     }
 
     private static Failure invalidQuorum(Input in) throws MalformedException {

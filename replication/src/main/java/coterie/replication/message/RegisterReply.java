@@ -1,10 +1,10 @@
 package coterie.replication.message;
 
 import coterie.replication.api.RegisterOutcome;
-import coterie.replication.register.Answer;
+import coterie.replication.register.AcceptorMessageCodec;
+import coterie.replication.register.AcceptorReply;
+import coterie.replication.register.AcceptorRequest;
 import coterie.replication.register.Ballot;
-import coterie.replication.register.Question;
-import coterie.replication.register.QuestionCodec;
 import coterie.replication.register.RegisterCodec;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
@@ -16,16 +16,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The reply to the {@link RegisterRequest} with the same id. */
-public sealed interface RegisterReply extends Reply {
+public sealed interface RegisterReply extends PeerReply {
 
     /**
      * An acceptor's response.
      *
      * @param ageNanos how long it has held the version of a lock that it reports, or 0
      */
-    record Said(long id, Epoch epoch, Answer answer, long ageNanos) implements RegisterReply {
+    record AcceptorResponse(long id, Epoch epoch, AcceptorReply answer, long ageNanos)
+            implements RegisterReply {
 
-        public Said(long id, Epoch epoch, Answer answer) {
+        public AcceptorResponse(long id, Epoch epoch, AcceptorReply answer) {
             this(id, epoch, answer, 0);
         }
 
@@ -38,18 +39,19 @@ public sealed interface RegisterReply extends Reply {
 
         @Override
         public void encode(Output out) {
-            QuestionCodec.encode(out, answer);
+            AcceptorMessageCodec.encode(out, answer);
             if (ageNanos != 0) {
                 out.u64(ageNanos);
             }
         }
 
         /** Null where the answer is one of a newer version. */
-        static @Nullable Said decode(long id, Epoch epoch, Input in) throws MalformedException {
-            Answer answer = QuestionCodec.decodeAnswer(in);
+        static @Nullable AcceptorResponse decode(long id, Epoch epoch, Input in)
+                throws MalformedException {
+            AcceptorReply answer = AcceptorMessageCodec.decodeAnswer(in);
             return answer == null
                     ? null
-                    : new Said(
+                    : new AcceptorResponse(
                             id,
                             epoch,
                             answer,
@@ -58,7 +60,7 @@ public sealed interface RegisterReply extends Reply {
     }
 
     /** The result of a forwarded client request. */
-    record Settled(long id, Epoch epoch, RegisterOutcome outcome) implements RegisterReply {
+    record ProposeReply(long id, Epoch epoch, RegisterOutcome outcome) implements RegisterReply {
 
         static final int KIND = 0xB1;
 
@@ -73,9 +75,10 @@ public sealed interface RegisterReply extends Reply {
         }
 
         /** Null where the outcome is one of a newer version. */
-        static @Nullable Settled decode(long id, Epoch epoch, Input in) throws MalformedException {
+        static @Nullable ProposeReply decode(long id, Epoch epoch, Input in)
+                throws MalformedException {
             RegisterOutcome outcome = StrongCodec.decodeOutcome(in);
-            return outcome == null ? null : new Settled(id, epoch, outcome);
+            return outcome == null ? null : new ProposeReply(id, epoch, outcome);
         }
     }
 
@@ -97,7 +100,7 @@ public sealed interface RegisterReply extends Reply {
         }
 
         /** One register of a page. */
-        public record Held(Key key, Question.Copy copy) {}
+        public record Held(Key key, AcceptorRequest.Copy copy) {}
 
         @Override
         public int kind() {
@@ -106,25 +109,28 @@ public sealed interface RegisterReply extends Reply {
 
         @Override
         public void encode(Output out) {
-            Fields.putOptionalKey(out, resumeAfter);
+            MessageFields.putOptionalKey(out, resumeAfter);
             out.varint(registers.size());
             for (Held held : registers) {
-                Fields.putKey(out, held.key());
+                MessageFields.putKey(out, held.key());
                 RegisterCodec.encode(out, held.copy().ballot());
                 RegisterCodec.encode(out, held.copy().state());
             }
         }
 
         static Registers decode(long id, Epoch epoch, Input in) throws MalformedException {
-            Key resumeAfter = Fields.optionalKey(in);
+            Key resumeAfter = MessageFields.optionalKey(in);
             int count =
-                    Fields.atMost(RegisterRequest.MAX_REGISTERS, in.count(MIN_BYTES), "registers");
+                    MessageFields.atMost(
+                            RegisterRequest.MAX_REGISTERS, in.count(MIN_BYTES), "registers");
             List<Held> registers = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
-                Key key = Fields.key(in);
+                Key key = MessageFields.key(in);
                 Ballot ballot = RegisterCodec.decodeBallot(in);
                 registers.add(
-                        new Held(key, new Question.Copy(ballot, RegisterCodec.decodeState(in))));
+                        new Held(
+                                key,
+                                new AcceptorRequest.Copy(ballot, RegisterCodec.decodeState(in))));
             }
             return new Registers(id, epoch, registers, resumeAfter);
         }
@@ -175,7 +181,7 @@ public sealed interface RegisterReply extends Reply {
             out.u8(hasMore ? HAS_MORE : 0);
             out.varint(entries.size());
             for (Entry entry : entries) {
-                Fields.putBytes(out, entry.key());
+                MessageFields.putBytes(out, entry.key());
                 out.u8(entry.isPresent() ? PRESENT : 0);
                 RegisterCodec.encode(out, entry.ballot());
             }
@@ -184,10 +190,11 @@ public sealed interface RegisterReply extends Reply {
         static Listed decode(long id, Epoch epoch, Input in) throws MalformedException {
             boolean hasMore = (in.u8() & HAS_MORE) != 0;
             int count =
-                    Fields.atMost(RegisterRequest.MAX_REGISTERS, in.count(MIN_BYTES), "registers");
+                    MessageFields.atMost(
+                            RegisterRequest.MAX_REGISTERS, in.count(MIN_BYTES), "registers");
             List<Entry> entries = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
-                byte[] key = Fields.bytes(in);
+                byte[] key = MessageFields.bytes(in);
                 boolean isPresent = (in.u8() & PRESENT) != 0;
                 entries.add(new Entry(key, RegisterCodec.decodeBallot(in), isPresent));
             }
@@ -210,16 +217,16 @@ public sealed interface RegisterReply extends Reply {
         @Override
         public void encode(Output out) {
             out.varint(keys.size());
-            keys.forEach(key -> Fields.putKey(out, key));
+            keys.forEach(key -> MessageFields.putKey(out, key));
         }
 
         static Behind decode(long id, Epoch epoch, Input in) throws MalformedException {
             int count =
-                    Fields.atMost(
+                    MessageFields.atMost(
                             RegisterRequest.MAX_REGISTERS, in.count(MIN_KEY_BYTES), "registers");
             List<Key> keys = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
-                keys.add(Fields.key(in));
+                keys.add(MessageFields.key(in));
             }
             return new Behind(id, epoch, keys);
         }

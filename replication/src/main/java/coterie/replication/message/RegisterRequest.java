@@ -1,10 +1,10 @@
 package coterie.replication.message;
 
 import coterie.replication.api.StrongRequest;
+import coterie.replication.register.AcceptorMessageCodec;
+import coterie.replication.register.AcceptorRequest;
 import coterie.replication.register.Ballot;
-import coterie.replication.register.Fence;
-import coterie.replication.register.Question;
-import coterie.replication.register.QuestionCodec;
+import coterie.replication.register.FencingToken;
 import coterie.replication.register.RegisterCodec;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <R> the reply
  */
-public sealed interface RegisterRequest<R extends RegisterReply> extends Request<R> {
+public sealed interface RegisterRequest<R extends RegisterReply> extends PeerRequest<R> {
 
     /** The most registers of one {@link Fetch}, {@link Compare} or {@link ListRegisters}. */
     int MAX_REGISTERS = 512;
@@ -36,9 +36,9 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
         return true;
     }
 
-    /** A request to an acceptor. Answered by {@link RegisterReply.Said}. */
-    record Ask(long id, Epoch epoch, Key key, Question request, int timeoutMillis)
-            implements RegisterRequest<RegisterReply.Said> {
+    /** A request to an acceptor. Answered by {@link RegisterReply.AcceptorResponse}. */
+    record Ask(long id, Epoch epoch, Key key, AcceptorRequest request, int timeoutMillis)
+            implements RegisterRequest<RegisterReply.AcceptorResponse> {
 
         static final int KIND = 0x20;
 
@@ -49,12 +49,12 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
 
         @Override
         public Timing timing() {
-            return request instanceof Question.Read ? Timing.IMMEDIATE : Timing.PROMPT;
+            return request instanceof AcceptorRequest.Read ? Timing.IMMEDIATE : Timing.PROMPT;
         }
 
         @Override
-        public Class<RegisterReply.Said> replyType() {
-            return RegisterReply.Said.class;
+        public Class<RegisterReply.AcceptorResponse> replyType() {
+            return RegisterReply.AcceptorResponse.class;
         }
 
         @Override
@@ -64,21 +64,22 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
 
         @Override
         public void encode(Output out) {
-            Fields.putKey(out, key);
+            MessageFields.putKey(out, key);
             out.u32(timeoutMillis);
-            QuestionCodec.encode(out, request);
+            AcceptorMessageCodec.encode(out, request);
         }
 
         static Ask decode(long id, Epoch epoch, Input in) throws MalformedException {
-            Key key = Fields.key(in);
-            int timeoutMillis = Fields.count(in);
-            return new Ask(id, epoch, key, QuestionCodec.decodeRequest(in), timeoutMillis);
+            Key key = MessageFields.key(in);
+            int timeoutMillis = MessageFields.count(in);
+            return new Ask(id, epoch, key, AcceptorMessageCodec.decodeRequest(in), timeoutMillis);
         }
     }
 
     /**
      * Hands a client's request to the node that proposes the key's changes. Answered by {@link
-     * RegisterReply.Settled}; a duplicate, known by sender and id, gets the first one's answer.
+     * RegisterReply.ProposeReply}; a duplicate, known by sender and id, gets the first one's
+     * answer.
      *
      * @param action null for a read that could not be answered without a round
      * @param fence the lock's token with which the client came, or null
@@ -88,10 +89,10 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
             Epoch epoch,
             Key key,
             StrongRequest.@Nullable Action action,
-            @Nullable Fence fence,
+            @Nullable FencingToken fence,
             int timeoutMillis,
             boolean isTraced)
-            implements RegisterRequest<RegisterReply.Settled> {
+            implements RegisterRequest<RegisterReply.ProposeReply> {
 
         static final int KIND = 0x21;
 
@@ -101,8 +102,8 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
         }
 
         @Override
-        public Class<RegisterReply.Settled> replyType() {
-            return RegisterReply.Settled.class;
+        public Class<RegisterReply.ProposeReply> replyType() {
+            return RegisterReply.ProposeReply.class;
         }
 
         @Override
@@ -112,7 +113,7 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
 
         @Override
         public void encode(Output out) {
-            Fields.putKey(out, key);
+            MessageFields.putKey(out, key);
             out.u32(timeoutMillis);
             StrongCodec.encode(out, action);
             RegisterCodec.encode(out, fence);
@@ -123,10 +124,10 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
         }
 
         static Propose decode(long id, Epoch epoch, Input in) throws MalformedException {
-            Key key = Fields.key(in);
-            int timeoutMillis = Fields.count(in);
+            Key key = MessageFields.key(in);
+            int timeoutMillis = MessageFields.count(in);
             StrongRequest.Action action = StrongCodec.decodeAction(in);
-            Fence fence = RegisterCodec.decodeFence(in);
+            FencingToken fence = RegisterCodec.decodeFence(in);
             boolean isTraced = in.u8() != 0;
             if (action instanceof StrongRequest.Intend intend
                     && in.remaining() > 0
@@ -169,12 +170,17 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
         @Override
         public void encode(Output out) {
             out.u16(partition.value());
-            Fields.putOptionalKey(out, after);
+            MessageFields.putOptionalKey(out, after);
             out.u8(salvages ? 1 : 0);
         }
 
         static Fetch decode(long id, Epoch epoch, Input in) throws MalformedException {
-            return new Fetch(id, epoch, Fields.partition(in), Fields.optionalKey(in), in.u8() != 0);
+            return new Fetch(
+                    id,
+                    epoch,
+                    MessageFields.partition(in),
+                    MessageFields.optionalKey(in),
+                    in.u8() != 0);
         }
     }
 
@@ -184,7 +190,8 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
      *
      * @param keys the range, as for ordinary keys
      */
-    record ListRegisters(Request.ListKeys keys) implements RegisterRequest<RegisterReply.Listed> {
+    record ListRegisters(PeerRequest.ListKeys keys)
+            implements RegisterRequest<RegisterReply.Listed> {
 
         static final int KIND = 0x23;
 
@@ -254,17 +261,17 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends Request
             out.u16(partition.value());
             out.varint(ballots.size());
             ballots.forEach((key, ballot) -> {
-                Fields.putKey(out, key);
+                MessageFields.putKey(out, key);
                 RegisterCodec.encode(out, ballot);
             });
         }
 
         static Compare decode(long id, Epoch epoch, Input in) throws MalformedException {
-            PartitionId partition = Fields.partition(in);
-            int count = Fields.atMost(MAX_REGISTERS, in.count(Long.BYTES), "registers");
+            PartitionId partition = MessageFields.partition(in);
+            int count = MessageFields.atMost(MAX_REGISTERS, in.count(Long.BYTES), "registers");
             SortedMap<Key, Ballot> ballots = new TreeMap<>();
             for (int i = 0; i < count; i++) {
-                ballots.put(Fields.key(in), RegisterCodec.decodeBallot(in));
+                ballots.put(MessageFields.key(in), RegisterCodec.decodeBallot(in));
             }
             return new Compare(id, epoch, partition, ballots);
         }

@@ -2,7 +2,7 @@ package coterie.replication.message;
 
 import coterie.ring.Epoch;
 import coterie.ring.Key;
-import coterie.storage.Expected;
+import coterie.storage.ExpectedVersion;
 import coterie.storage.SharedRecord;
 import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
@@ -17,7 +17,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The reply to a {@link RepairRequest}. */
-public sealed interface RepairReply extends Reply {
+public sealed interface RepairReply extends PeerReply {
 
     /**
      * A node of a Merkle tree.
@@ -42,21 +42,21 @@ public sealed interface RepairReply extends Reply {
         @Override
         public void encode(Output out) {
             out.u8(trusted ? TRUSTED : 0);
-            Fields.putDigest(out, own);
+            MessageFields.putDigest(out, own);
             out.varint(children.size());
-            children.forEach(child -> Fields.putDigest(out, child));
+            children.forEach(child -> MessageFields.putDigest(out, child));
         }
 
         static TreeDigests decode(long id, Epoch epoch, Input in) throws MalformedException {
             boolean trusted = (in.u8() & TRUSTED) != 0;
-            VersionDigest own = Fields.digest(in);
+            VersionDigest own = MessageFields.digest(in);
             int count = in.count(2 * Long.BYTES);
             if (count != 0 && count != TreeShape.FAN_OUT) {
                 throw new MalformedException("a node with " + count + " children");
             }
             List<VersionDigest> children = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
-                children.add(Fields.digest(in));
+                children.add(MessageFields.digest(in));
             }
             return new TreeDigests(id, epoch, trusted, own, children);
         }
@@ -68,7 +68,7 @@ public sealed interface RepairReply extends Reply {
      * @param versions in the order of records; a record that cannot be read is left out
      * @param resumeAfter where the next page begins, or null at the end of the leaves
      */
-    record Versions(long id, Epoch epoch, List<Expected> versions, @Nullable Key resumeAfter)
+    record Versions(long id, Epoch epoch, List<ExpectedVersion> versions, @Nullable Key resumeAfter)
             implements RepairReply {
 
         static final int KIND = 0x91;
@@ -80,13 +80,13 @@ public sealed interface RepairReply extends Reply {
 
         @Override
         public void encode(Output out) {
-            Fields.putOptionalKey(out, resumeAfter);
-            Fields.putVersions(out, versions);
+            MessageFields.putOptionalKey(out, resumeAfter);
+            MessageFields.putVersions(out, versions);
         }
 
         static Versions decode(long id, Epoch epoch, Input in) throws MalformedException {
-            Key resumeAfter = Fields.optionalKey(in);
-            List<Expected> versions = Fields.versions(in, RepairRequest.MAX_VERSIONS);
+            Key resumeAfter = MessageFields.optionalKey(in);
+            List<ExpectedVersion> versions = MessageFields.versions(in, RepairRequest.MAX_VERSIONS);
             return new Versions(id, epoch, versions, resumeAfter);
         }
     }
@@ -130,9 +130,9 @@ public sealed interface RepairReply extends Reply {
 
         @Override
         public void encode(Output out) {
-            Fields.putPlaces(out, which);
+            MessageFields.putPlaces(out, which);
             if (!idle.isEmpty()) {
-                Fields.putContexts(out, idle);
+                MessageFields.putContexts(out, idle);
             }
         }
 
@@ -141,12 +141,14 @@ public sealed interface RepairReply extends Reply {
          */
         static Collected decode(long id, Epoch epoch, Input in, boolean isOfContexts)
                 throws MalformedException {
-            BitSet which = Fields.places(in, RepairRequest.MAX_TOMBSTONES);
+            BitSet which = MessageFields.places(in, RepairRequest.MAX_TOMBSTONES);
             return new Collected(
                     id,
                     epoch,
                     which,
-                    isOfContexts ? Fields.contexts(in, RepairRequest.MAX_TOMBSTONES) : List.of());
+                    isOfContexts
+                            ? MessageFields.contexts(in, RepairRequest.MAX_TOMBSTONES)
+                            : List.of());
         }
     }
 
@@ -192,23 +194,23 @@ public sealed interface RepairReply extends Reply {
 
         @Override
         public void encode(Output out) {
-            Fields.putOptionalKey(out, resumeAfter);
+            MessageFields.putOptionalKey(out, resumeAfter);
             out.varint(records.size());
             for (Copy copy : records) {
-                Fields.putKey(out, copy.key());
+                MessageFields.putKey(out, copy.key());
                 out.u8(copy.record().copies());
                 VersionCodec.encode(out, copy.record().siblings());
             }
         }
 
         static Records decode(long id, Epoch epoch, Input in) throws MalformedException {
-            Key resumeAfter = Fields.optionalKey(in);
+            Key resumeAfter = MessageFields.optionalKey(in);
             int most = RepairRequest.MAX_RECORDS;
-            int count = Fields.atMost(most, in.count(MIN_RECORD_BYTES), "records");
+            int count = MessageFields.atMost(most, in.count(MIN_RECORD_BYTES), "records");
             List<Copy> records = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
-                Key key = Fields.key(in);
-                int copies = Fields.copies(in);
+                Key key = MessageFields.key(in);
+                int copies = MessageFields.copies(in);
                 SharedRecord record = new SharedRecord(VersionCodec.decodeSiblings(in), copies);
                 records.add(new Copy(key, record));
             }
@@ -235,11 +237,11 @@ public sealed interface RepairReply extends Reply {
 
         @Override
         public void encode(Output out) {
-            Fields.putPlaces(out, which);
+            MessageFields.putPlaces(out, which);
         }
 
         static Missing decode(long id, Epoch epoch, Input in) throws MalformedException {
-            return new Missing(id, epoch, Fields.places(in, RepairRequest.MAX_VERSIONS));
+            return new Missing(id, epoch, MessageFields.places(in, RepairRequest.MAX_VERSIONS));
         }
     }
 }

@@ -4,8 +4,8 @@ import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
-import coterie.storage.Collect;
-import coterie.storage.Expected;
+import coterie.storage.ExpectedVersion;
+import coterie.storage.Purge;
 import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param <R> the reply
  */
 @SuppressWarnings("EnumOrdinal") // the enum promises to be appended to only, and a test holds it
-public sealed interface RepairRequest<R extends RepairReply> extends Request<R> {
+public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest<R> {
 
     /** The most entries of one page of {@link LeafVersions}. */
     int MAX_VERSIONS = 512;
@@ -90,10 +90,10 @@ public sealed interface RepairRequest<R extends RepairReply> extends Request<R> 
         }
 
         static TreeNode decode(long id, Epoch epoch, Input in) throws MalformedException {
-            PartitionId partition = Fields.partition(in);
-            int minCopies = Fields.copies(in);
-            int level = Fields.atMost(DEEPEST_LEVEL, in.u8(), "levels");
-            int index = Fields.atMost(TreeShape.MAX_LEAVES - 1, in.u16(), "nodes");
+            PartitionId partition = MessageFields.partition(in);
+            int minCopies = MessageFields.copies(in);
+            int level = MessageFields.atMost(DEEPEST_LEVEL, in.u8(), "levels");
+            int index = MessageFields.atMost(TreeShape.MAX_LEAVES - 1, in.u16(), "nodes");
             return new TreeNode(id, epoch, partition, minCopies, level, index);
         }
     }
@@ -138,19 +138,19 @@ public sealed interface RepairRequest<R extends RepairReply> extends Request<R> 
             out.u16(firstLeaf);
             out.u16(lastLeaf);
             out.u16(max);
-            Fields.putOptionalKey(out, after);
+            MessageFields.putOptionalKey(out, after);
         }
 
         static LeafVersions decode(long id, Epoch epoch, Input in) throws MalformedException {
-            PartitionId partition = Fields.partition(in);
-            int minCopies = Fields.copies(in);
+            PartitionId partition = MessageFields.partition(in);
+            int minCopies = MessageFields.copies(in);
             int firstLeaf = in.u16();
-            int lastLeaf = Fields.lastLeaf(firstLeaf, in);
-            int max = Fields.atMost(MAX_VERSIONS, in.u16(), "entries");
+            int lastLeaf = MessageFields.lastLeaf(firstLeaf, in);
+            int max = MessageFields.atMost(MAX_VERSIONS, in.u16(), "entries");
             if (max == 0) {
                 throw new MalformedException("a page of no entries");
             }
-            Key after = Fields.optionalKey(in);
+            Key after = MessageFields.optionalKey(in);
             return new LeafVersions(
                     id, epoch, partition, minCopies, firstLeaf, lastLeaf, after, max);
         }
@@ -183,9 +183,9 @@ public sealed interface RepairRequest<R extends RepairReply> extends Request<R> 
         }
 
         static RehashLeaves decode(long id, Epoch epoch, Input in) throws MalformedException {
-            PartitionId partition = Fields.partition(in);
+            PartitionId partition = MessageFields.partition(in);
             int firstLeaf = in.u16();
-            int lastLeaf = Fields.lastLeaf(firstLeaf, in);
+            int lastLeaf = MessageFields.lastLeaf(firstLeaf, in);
             return new RehashLeaves(id, epoch, partition, firstLeaf, lastLeaf);
         }
     }
@@ -204,7 +204,7 @@ public sealed interface RepairRequest<R extends RepairReply> extends Request<R> 
             PartitionId partition,
             Phase phase,
             @Nullable Key after,
-            List<Collect> tombstones)
+            List<Purge> tombstones)
             implements RepairRequest<RepairReply.Collected> {
 
         static final int KIND = 0x13;
@@ -228,15 +228,15 @@ public sealed interface RepairRequest<R extends RepairReply> extends Request<R> 
         public void encode(Output out) {
             out.u16(partition.value());
             out.u8(phase.ordinal());
-            Fields.putOptionalKey(out, after);
-            Fields.putVersions(out, tombstones.stream().map(Collect::expected).toList());
+            MessageFields.putOptionalKey(out, after);
+            MessageFields.putVersions(out, tombstones.stream().map(Purge::expected).toList());
             if (isOfContexts()) {
-                Fields.putContexts(out, tombstones.stream().map(Collect::idle).toList());
+                MessageFields.putContexts(out, tombstones.stream().map(Purge::idle).toList());
             }
         }
 
         private boolean isOfContexts() {
-            return tombstones.stream().anyMatch(Collect::isOfContext);
+            return tombstones.stream().anyMatch(Purge::isOfContext);
         }
 
         /**
@@ -244,16 +244,16 @@ public sealed interface RepairRequest<R extends RepairReply> extends Request<R> 
          */
         static CollectTombstones decode(long id, Epoch epoch, Input in, boolean isOfContexts)
                 throws MalformedException {
-            PartitionId partition = Fields.partition(in);
-            int phase = Fields.atMost(PHASES.size() - 1, in.u8(), "phases");
-            Key after = Fields.optionalKey(in);
-            List<Expected> versions = Fields.versions(in, MAX_TOMBSTONES);
+            PartitionId partition = MessageFields.partition(in);
+            int phase = MessageFields.atMost(PHASES.size() - 1, in.u8(), "phases");
+            Key after = MessageFields.optionalKey(in);
+            List<ExpectedVersion> versions = MessageFields.versions(in, MAX_TOMBSTONES);
             List<CausalContext> idle =
-                    isOfContexts ? Fields.contexts(in, MAX_TOMBSTONES) : List.of();
-            List<Collect> tombstones = new ArrayList<>(versions.size());
+                    isOfContexts ? MessageFields.contexts(in, MAX_TOMBSTONES) : List.of();
+            List<Purge> tombstones = new ArrayList<>(versions.size());
             for (int i = 0; i < versions.size(); i++) {
                 CausalContext part = i < idle.size() ? idle.get(i) : CausalContext.EMPTY;
-                tombstones.add(new Collect(versions.get(i), part));
+                tombstones.add(new Purge(versions.get(i), part));
             }
             return new CollectTombstones(
                     id, epoch, partition, PHASES.get(phase), after, tombstones);
@@ -290,8 +290,8 @@ public sealed interface RepairRequest<R extends RepairReply> extends Request<R> 
         }
 
         static VerifiedWithAll decode(long id, Epoch epoch, Input in) throws MalformedException {
-            PartitionId partition = Fields.partition(in);
-            return new VerifiedWithAll(id, epoch, partition, Fields.count(in));
+            PartitionId partition = MessageFields.partition(in);
+            return new VerifiedWithAll(id, epoch, partition, MessageFields.count(in));
         }
     }
 
@@ -329,17 +329,17 @@ public sealed interface RepairRequest<R extends RepairReply> extends Request<R> 
             out.u16(partition.value());
             out.u8(minCopies);
             out.u8(maxCopies);
-            Fields.putOptionalKey(out, after);
+            MessageFields.putOptionalKey(out, after);
         }
 
         static FetchRecords decode(long id, Epoch epoch, Input in) throws MalformedException {
-            PartitionId partition = Fields.partition(in);
-            int minCopies = Fields.copies(in);
-            int maxCopies = Fields.copies(in);
+            PartitionId partition = MessageFields.partition(in);
+            int minCopies = MessageFields.copies(in);
+            int maxCopies = MessageFields.copies(in);
             if (maxCopies < minCopies) {
                 throw new MalformedException(minCopies + " to " + maxCopies + " copies");
             }
-            Key after = Fields.optionalKey(in);
+            Key after = MessageFields.optionalKey(in);
             return new FetchRecords(id, epoch, partition, minCopies, maxCopies, after);
         }
     }
@@ -350,7 +350,7 @@ public sealed interface RepairRequest<R extends RepairReply> extends Request<R> 
      *
      * @param versions at most {@value #MAX_VERSIONS}
      */
-    record FindMissing(long id, Epoch epoch, PartitionId partition, List<Expected> versions)
+    record FindMissing(long id, Epoch epoch, PartitionId partition, List<ExpectedVersion> versions)
             implements RepairRequest<RepairReply.Missing> {
 
         static final int KIND = 0x16;
@@ -368,12 +368,12 @@ public sealed interface RepairRequest<R extends RepairReply> extends Request<R> 
         @Override
         public void encode(Output out) {
             out.u16(partition.value());
-            Fields.putVersions(out, versions);
+            MessageFields.putVersions(out, versions);
         }
 
         static FindMissing decode(long id, Epoch epoch, Input in) throws MalformedException {
-            PartitionId partition = Fields.partition(in);
-            return new FindMissing(id, epoch, partition, Fields.versions(in, MAX_VERSIONS));
+            PartitionId partition = MessageFields.partition(in);
+            return new FindMissing(id, epoch, partition, MessageFields.versions(in, MAX_VERSIONS));
         }
     }
 

@@ -75,10 +75,10 @@ public record Rumour(NodeId member, State state, long incarnation, NodeId by) {
         out.varint(rumours.size());
         for (Rumour rumour : rumours) {
             out.u8(rumour.state.ordinal());
-            Fields.putNode(out, rumour.member);
+            MessageFields.putNode(out, rumour.member);
             out.varint(rumour.incarnation);
             if (rumour.state != State.ALIVE) {
-                Fields.putNode(out, rumour.by);
+                MessageFields.putNode(out, rumour.by);
             }
         }
     }
@@ -88,9 +88,9 @@ public record Rumour(NodeId member, State state, long incarnation, NodeId by) {
         List<Rumour> rumours = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
             State state = State.of(in.u8());
-            NodeId member = Fields.node(in);
+            NodeId member = MessageFields.node(in);
             long incarnation = in.varint();
-            NodeId by = state == State.ALIVE ? member : Fields.node(in);
+            NodeId by = state == State.ALIVE ? member : MessageFields.node(in);
             rumours.add(new Rumour(member, state, incarnation, by));
         }
         return rumours;

@@ -6,10 +6,10 @@ import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.StrongRequest.Change;
 import coterie.replication.register.Condition;
-import coterie.replication.register.Fence;
+import coterie.replication.register.FencingToken;
 import coterie.replication.register.Intent;
 import coterie.replication.register.RegisterCodec;
-import coterie.replication.register.State;
+import coterie.replication.register.RegisterState;
 import coterie.replication.register.Version;
 import coterie.ring.Epoch;
 import coterie.storage.codec.Input;
@@ -123,7 +123,7 @@ public final class StrongCodec {
     /** Writes an outcome. */
     public static void encode(Output out, RegisterOutcome outcome) {
         switch (outcome) {
-            case RegisterOutcome.Seen(State state, Epoch epoch) -> {
+            case RegisterOutcome.Seen(RegisterState state, Epoch epoch) -> {
                 out.u8(SEEN);
                 RegisterCodec.encode(out, state);
                 out.varint(epoch.value());
@@ -138,7 +138,7 @@ public final class StrongCodec {
             case StrongOutcome.Changed(Version version) -> encode(out, CHANGED, version);
             case StrongOutcome.ConditionFailed(Version present) ->
                     encode(out, CONDITION_FAILED, present);
-            case StrongOutcome.Fenced(Fence by) -> {
+            case StrongOutcome.Fenced(FencingToken by) -> {
                 out.u8(FENCED);
                 RegisterCodec.encode(out, by);
             }
@@ -175,7 +175,7 @@ public final class StrongCodec {
             case CONDITION_FAILED -> new StrongOutcome.ConditionFailed(decodeVersion(in));
             case FAILED -> OutcomeCodec.decode(in) instanceof Failure failure ? failure : null;
             case FENCED -> {
-                Fence by = RegisterCodec.decodeFence(in);
+                FencingToken by = RegisterCodec.decodeFence(in);
                 if (by == null) {
                     throw new MalformedException("a refusal by no lock");
                 }

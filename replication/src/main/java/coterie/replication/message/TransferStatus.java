@@ -97,25 +97,25 @@ public record TransferStatus(
         out.varint(running.size());
         for (Running one : running) {
             out.u16(one.partition().value());
-            Fields.putNode(out, one.from());
-            Fields.putNode(out, one.to());
+            MessageFields.putNode(out, one.from());
+            MessageFields.putNode(out, one.to());
             out.varint(one.keysSent());
             out.varint(one.keysTotal());
         }
     }
 
     static TransferStatus decode(Epoch epoch, int maxRunning, Input in) throws MalformedException {
-        int fetchesLeft = Fields.count(in);
-        int handoversLeft = Fields.count(in);
-        int dropsLeft = Fields.count(in);
+        int fetchesLeft = MessageFields.count(in);
+        int handoversLeft = MessageFields.count(in);
+        int dropsLeft = MessageFields.count(in);
         long keysDone = in.u64();
         long bytesDone = in.u64();
-        int count = Fields.atMost(maxRunning, in.count(MIN_RUNNING_BYTES), "transfers");
+        int count = MessageFields.atMost(maxRunning, in.count(MIN_RUNNING_BYTES), "transfers");
         List<Running> running = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
-            PartitionId partition = Fields.partition(in);
-            NodeId from = Fields.node(in);
-            NodeId to = Fields.node(in);
+            PartitionId partition = MessageFields.partition(in);
+            NodeId from = MessageFields.node(in);
+            NodeId to = MessageFields.node(in);
             running.add(new Running(partition, from, to, in.varint(), in.varint()));
         }
         return new TransferStatus(

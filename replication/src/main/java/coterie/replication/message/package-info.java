@@ -1,9 +1,9 @@
 /**
  * The messages between nodes, and their binary encoding.
  *
- * <p>Start with {@link coterie.replication.message.Request}, then {@link
- * coterie.replication.message.Reply}. The package is independent of sockets and of how messages are
- * handled.
+ * <p>Start with {@link coterie.replication.message.PeerRequest}, then {@link
+ * coterie.replication.message.PeerReply}. The package is independent of sockets and of how messages
+ * are handled.
  */
 @NullMarked
 package coterie.replication.message;

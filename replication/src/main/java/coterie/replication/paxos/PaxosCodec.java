@@ -58,8 +58,8 @@ public final class PaxosCodec {
         out.u8(kind(message));
         put(out, message.generation());
         switch (message) {
-            case PaxosMessage.Question request -> putRequest(out, request);
-            case PaxosMessage.Answer answer -> putAnswer(out, answer);
+            case PaxosMessage.PaxosRequest request -> putRequest(out, request);
+            case PaxosMessage.PaxosResponse answer -> putAnswer(out, answer);
             case PaxosMessage.Chosen chosen -> {
                 put(out, chosen.slot());
                 put(out, chosen.ballot());
@@ -119,7 +119,7 @@ public final class PaxosCodec {
         };
     }
 
-    private static void putRequest(Output out, PaxosMessage.Question request) {
+    private static void putRequest(Output out, PaxosMessage.PaxosRequest request) {
         put(out, request.slot());
         put(out, request.ballot());
         switch (request) {
@@ -129,7 +129,7 @@ public final class PaxosCodec {
         }
     }
 
-    private static void putAnswer(Output out, PaxosMessage.Answer answer) {
+    private static void putAnswer(Output out, PaxosMessage.PaxosResponse answer) {
         put(out, answer.slot());
         put(out, answer.ballot());
         switch (answer) {

@@ -9,8 +9,8 @@ import coterie.consensus.member.DurableState;
 import coterie.consensus.member.LogEvent;
 import coterie.consensus.member.LogNode;
 import coterie.consensus.member.LogSettings;
+import coterie.consensus.paxos.ForcedRecovery;
 import coterie.consensus.paxos.Paxos;
-import coterie.consensus.paxos.Recovery;
 import coterie.ring.NodeId;
 import java.util.Collection;
 import java.util.List;
@@ -60,7 +60,8 @@ public final class PaxosLog {
     }
 
     /**
-     * A new generation of the log, when most voters are gone permanently: see {@link Recovery}.
+     * A new generation of the log, when most voters are gone permanently: see {@link
+     * ForcedRecovery}.
      *
      * @param survivors what they have on their disks
      * @param voters who is to vote, survivors all
@@ -74,6 +75,6 @@ public final class PaxosLog {
             RandomGenerator random) {
         SortedMap<NodeId, DurableState> states = new TreeMap<>();
         survivors.forEach((node, state) -> states.put(node, (DurableState) state));
-        return new TreeMap<>(Recovery.recover(states, voters, List.of(command), random));
+        return new TreeMap<>(ForcedRecovery.recover(states, voters, List.of(command), random));
     }
 }

@@ -36,7 +36,7 @@ public final class Acceptor {
                         Ballot.NONE,
                         false,
                         Knowledge.DAMAGED,
-                        State.absent(partition.floor()));
+                        RegisterState.absent(partition.floor()));
         return new Acceptor(partition, lost, isSettled);
     }
 
@@ -51,20 +51,21 @@ public final class Acceptor {
     }
 
     /** Answers, and becomes what is to be stored. */
-    public Answer answer(Question request) {
+    public AcceptorReply answer(AcceptorRequest request) {
         return switch (request) {
-            case Question.Read.READ -> known(held());
-            case Question.Read.OUTLINE -> known(held()).outline();
-            case Question.Prepare(Ballot ballot) -> promise(held(), ballot);
-            case Question.Accept accept -> vote(held(), accept);
-            case Question.Copy(Ballot ballot, State state) -> hear(held(), ballot, state);
-            case Question.Hold(Ballot ballot) -> new Answer.Holds(holds(ballot));
-            case Question.Drop(Ballot ballot) -> drop(ballot);
+            case AcceptorRequest.Read.READ -> known(held());
+            case AcceptorRequest.Read.OUTLINE -> known(held()).outline();
+            case AcceptorRequest.Prepare(Ballot ballot) -> promise(held(), ballot);
+            case AcceptorRequest.Accept accept -> vote(held(), accept);
+            case AcceptorRequest.Copy(Ballot ballot, RegisterState state) ->
+                    hear(held(), ballot, state);
+            case AcceptorRequest.Hold(Ballot ballot) -> new AcceptorReply.Holds(holds(ballot));
+            case AcceptorRequest.Drop(Ballot ballot) -> drop(ballot);
         };
     }
 
     /** An operator has accepted that its last vote is lost: it goes on from the newest copy. */
-    public void salvage(Question.Copy newest) {
+    public void salvage(AcceptorRequest.Copy newest) {
         Register held = held();
         if (held.knowledge() == Knowledge.DAMAGED) {
             Ballot promised = Ballot.max(held.promised(), newest.ballot());
@@ -83,7 +84,7 @@ public final class Acceptor {
                         Ballot.NONE,
                         false,
                         partition.whole() ? Knowledge.WHOLE : Knowledge.PARTIAL,
-                        State.absent(partition.floor()));
+                        RegisterState.absent(partition.floor()));
     }
 
     private boolean isWhole(Register held) {
@@ -95,21 +96,21 @@ public final class Acceptor {
     }
 
     /** One that knows of no vote at all agrees with all who know of none. */
-    private Answer.Known known(Register held) {
+    private AcceptorReply.Known known(Register held) {
         boolean isWhole = isWhole(held);
         boolean voted = isWhole && (held.voted() || held.ballot().equals(Ballot.NONE));
-        return new Answer.Known(held.ballot(), voted, isWhole, held.state());
+        return new AcceptorReply.Known(held.ballot(), voted, isWhole, held.state());
     }
 
-    private Answer promise(Register held, Ballot ballot) {
+    private AcceptorReply promise(Register held, Ballot ballot) {
         if (!ballot.isAbove(held.promised())) {
-            return new Answer.Refused(held.promised());
+            return new AcceptorReply.Refused(held.promised());
         }
         store(held, ballot, held.ballot(), held.voted(), held.knowledge(), held.state());
         return known(held);
     }
 
-    private Answer vote(Register held, Question.Accept accept) {
+    private AcceptorReply vote(Register held, AcceptorRequest.Accept accept) {
         Ballot ballot = accept.ballot();
         boolean isRepeated = held.voted() && held.ballot().equals(ballot);
         boolean isPromisedMore =
@@ -117,15 +118,15 @@ public final class Acceptor {
                         ? !ballot.isAbove(held.promised())
                         : held.promised().isAbove(ballot);
         if (isPromisedMore && !isRepeated) {
-            return new Answer.Refused(held.promised());
+            return new AcceptorReply.Refused(held.promised());
         }
         boolean nextPromised = !held.promised().isAbove(accept.next());
         Ballot promised = nextPromised ? accept.next() : held.promised();
         store(held, promised, ballot, true, Knowledge.WHOLE, accept.state());
-        return new Answer.Voted(nextPromised);
+        return new AcceptorReply.Voted(nextPromised);
     }
 
-    private Answer hear(Register held, Ballot ballot, State state) {
+    private AcceptorReply hear(Register held, Ballot ballot, RegisterState state) {
         boolean isNothingHeld = held.ballot().equals(Ballot.NONE);
         boolean mayBeForgotten = !isWhole(held) || !ballot.isAbove(partition.floor());
         boolean isRejected = isSettled && partition.whole() && isNothingHeld && mayBeForgotten;
@@ -134,7 +135,7 @@ public final class Acceptor {
             Ballot promised = Ballot.max(held.promised(), ballot);
             store(held, promised, ballot, false, held.knowledge(), state);
         }
-        return new Answer.Holds(isNewer);
+        return new AcceptorReply.Holds(isNewer);
     }
 
     private void store(
@@ -143,7 +144,7 @@ public final class Acceptor {
             Ballot ballot,
             boolean voted,
             Knowledge knowledge,
-            State state) {
+            RegisterState state) {
         partition = partition.promising(promised);
         register = new Register(held.since(), promised, ballot, voted, knowledge, state);
     }
@@ -162,7 +163,7 @@ public final class Acceptor {
      * A tombstone goes, and so does a register that holds nothing but a promise. What it has
      * promised goes over to the floor, past the whole round, so that the tokens of locks grow on.
      */
-    private Answer drop(Ballot ballot) {
+    private AcceptorReply drop(Ballot ballot) {
         Register held = register;
         boolean isIt =
                 held != null
@@ -173,6 +174,6 @@ public final class Acceptor {
             partition = partition.forgetting(held.promised());
             register = null;
         }
-        return new Answer.Holds(isIt);
+        return new AcceptorReply.Holds(isIt);
     }
 }

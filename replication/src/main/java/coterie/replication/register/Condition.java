@@ -4,14 +4,14 @@ package coterie.replication.register;
 public sealed interface Condition {
 
     /** Whether it holds. */
-    boolean holds(State state);
+    boolean holds(RegisterState state);
 
     /** No precondition. */
     enum Always implements Condition {
         ALWAYS;
 
         @Override
-        public boolean holds(State state) {
+        public boolean holds(RegisterState state) {
             return true;
         }
     }
@@ -21,7 +21,7 @@ public sealed interface Condition {
         ABSENT;
 
         @Override
-        public boolean holds(State state) {
+        public boolean holds(RegisterState state) {
             return !state.isPresent();
         }
     }
@@ -37,7 +37,7 @@ public sealed interface Condition {
                 new Unchanged(new Version(0x6b1d_93c4_57e0_a28fL, Long.MIN_VALUE));
 
         @Override
-        public boolean holds(State state) {
+        public boolean holds(RegisterState state) {
             return state.isPresent() && (equals(ANY) || since.equals(state.version()));
         }
     }

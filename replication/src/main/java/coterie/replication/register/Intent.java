@@ -16,6 +16,6 @@ import org.jspecify.annotations.Nullable;
 public record Intent(String id, Version attempt, @Nullable Value next) {
 
     Intent outline() {
-        return next instanceof Content ? new Intent(id, attempt, State.LEFT_OUT) : this;
+        return next instanceof Content ? new Intent(id, attempt, RegisterState.LEFT_OUT) : this;
     }
 }

@@ -3,23 +3,25 @@ package coterie.replication.register;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A {@link Wish} in progress in a {@link Proposer}. No other proposer ever handles it. */
+/**
+ * A {@link RegisterOperation} in progress in a {@link Proposer}. No other proposer ever handles it.
+ */
 public final class Proposal {
 
-    private final Wish wish;
-    private final Consumer<Outcome> listener;
+    private final RegisterOperation wish;
+    private final Consumer<RegisterResult> listener;
     private @Nullable Ballot sentIn;
     private boolean isAnswered;
 
     /**
      * @param listener hears once what became of it
      */
-    public Proposal(Wish wish, Consumer<Outcome> listener) {
+    public Proposal(RegisterOperation wish, Consumer<RegisterResult> listener) {
         this.wish = wish;
         this.listener = listener;
     }
 
-    Wish wish() {
+    RegisterOperation wish() {
         return wish;
     }
 
@@ -36,10 +38,10 @@ public final class Proposal {
 
     /** Nobody waits any longer. */
     void giveUp() {
-        answer(sentIn == null ? Outcome.NotDone.NOT_DONE : Outcome.Unknown.UNKNOWN);
+        answer(sentIn == null ? RegisterResult.NotDone.NOT_DONE : RegisterResult.Unknown.UNKNOWN);
     }
 
-    void answer(Outcome outcome) {
+    void answer(RegisterResult outcome) {
         if (!isAnswered) {
             isAnswered = true;
             listener.accept(outcome);

@@ -31,13 +31,13 @@ public class Proposer {
         long epoch();
 
         /** Who decides on the key in that epoch. */
-        Electorate electorate();
+        AcceptorSet electorate();
 
         /** A ballot of the present epoch above all that were used or met here. */
         Ballot nextBallot();
 
         /** Asks all who decide; their answers go to {@link Proposer#answered}. */
-        void ask(Question request);
+        void ask(AcceptorRequest request);
 
         /**
          * A condition failed by a state that was chosen some time ago: looks whether it still is.
@@ -45,13 +45,13 @@ public class Proposer {
         void look(Proposal proposal);
 
         /** Tells what this node's own replica holds, or null where it cannot say. */
-        default void recall(Consumer<@Nullable State> listener) {
+        default void recall(Consumer<@Nullable RegisterState> listener) {
             listener.accept(null);
         }
     }
 
     /** What was chosen last, and a ballot that a majority has promised since. */
-    public record Chosen(Ballot next, State state) {}
+    public record Chosen(Ballot next, RegisterState state) {}
 
     private enum Phase {
         IDLE,
@@ -65,10 +65,10 @@ public class Proposer {
     private Phase phase = Phase.IDLE;
     private Ballot ballot = Ballot.NONE;
     private List<Proposal> round = List.of();
-    private final Map<NodeId, Answer.Known> promises = new TreeMap<>();
+    private final Map<NodeId, AcceptorReply.Known> promises = new TreeMap<>();
     private final Set<NodeId> votes = new TreeSet<>();
     private final Set<NodeId> nextPromises = new TreeSet<>();
-    private @Nullable Judgement judgement;
+    private @Nullable BatchResult judgement;
     private Ballot next = Ballot.NONE;
     @Nullable Chosen chosen;
 
@@ -135,29 +135,29 @@ public class Proposer {
         chosen = null;
         promises.clear();
         ballot = port.nextBallot();
-        port.ask(new Question.Prepare(ballot));
+        port.ask(new AcceptorRequest.Prepare(ballot));
     }
 
     /** A replica has answered a request of this proposer's, perhaps of an earlier round. */
-    public void answered(NodeId from, Question request, Answer answer) {
+    public void answered(NodeId from, AcceptorRequest request, AcceptorReply answer) {
         if (!isAsking(request)) {
             return;
         }
         switch (answer) {
-            case Answer.Known known -> promised(from, known);
-            case Answer.Voted voted -> voted(from, voted);
-            case Answer.Refused _, Answer.Holds _ -> {}
+            case AcceptorReply.Known known -> promised(from, known);
+            case AcceptorReply.Voted voted -> voted(from, voted);
+            case AcceptorReply.Refused _, AcceptorReply.Holds _ -> {}
         }
     }
 
-    private void promised(NodeId from, Answer.Known known) {
+    private void promised(NodeId from, AcceptorReply.Known known) {
         promises.put(from, known);
         if (port.electorate().isQuorum(promises::containsKey, this::isWhole)) {
             Ballot latest = latest();
-            State state =
+            RegisterState state =
                     promises.values().stream()
                             .filter(one -> one.ballot().equals(latest))
-                            .map(Answer.Known::state)
+                            .map(AcceptorReply.Known::state)
                             .reduce(Proposer::moreForgotten)
                             .orElseThrow();
             dropWithdrawn();
@@ -170,13 +170,13 @@ public class Proposer {
     }
 
     private boolean isWhole(NodeId node) {
-        Answer.Known known = promises.get(node);
+        AcceptorReply.Known known = promises.get(node);
         return known != null && known.whole();
     }
 
     private Ballot latest() {
         return promises.values().stream()
-                .map(Answer.Known::ballot)
+                .map(AcceptorReply.Known::ballot)
                 .max(Ballot::compareTo)
                 .orElseThrow();
     }
@@ -184,7 +184,7 @@ public class Proposer {
     /**
      * States of one ballot are equal, unless nobody has written: each replica has its own floor.
      */
-    private static State moreForgotten(State one, State other) {
+    private static RegisterState moreForgotten(RegisterState one, RegisterState other) {
         return one.memory().forgotten().isAbove(other.memory().forgotten()) ? one : other;
     }
 
@@ -192,14 +192,14 @@ public class Proposer {
     boolean isChosen(Ballot latest) {
         return port.electorate()
                 .isQuorum(node -> {
-                    Answer.Known known = promises.get(node);
+                    AcceptorReply.Known known = promises.get(node);
                     return known != null && known.voted() && known.ballot().equals(latest);
                 });
     }
 
     /** The state was just seen to be chosen: where nothing is to be changed, that is the answer. */
-    void concludeFrom(State state) {
-        Judgement judged = Judgement.of(round, state, ballot);
+    void concludeFrom(RegisterState state) {
+        BatchResult judged = BatchResult.of(round, state, ballot);
         if (!mayAnswer(judged, round)) {
             accept(judged);
             return;
@@ -210,13 +210,13 @@ public class Proposer {
         proceed();
     }
 
-    boolean mayAnswer(Judgement judged, List<Proposal> proposals) {
+    boolean mayAnswer(BatchResult judged, List<Proposal> proposals) {
         return judged.changesNothing(proposals);
     }
 
     /** The state was chosen by an earlier round, and others may have changed it since. */
-    void continueFrom(State state) {
-        Judgement judged = Judgement.of(round, state, ballot);
+    void continueFrom(RegisterState state) {
+        BatchResult judged = BatchResult.of(round, state, ballot);
         if (mayAnswer(judged, round)) {
             List<Proposal> looking = round;
             round = List.of();
@@ -229,7 +229,7 @@ public class Proposer {
     }
 
     /** Takes the values that an outline leaves out from the own replica, which spares a sync. */
-    private void recall(State outline) {
+    private void recall(RegisterState outline) {
         Ballot promised = ballot;
         phase = Phase.RECALLING;
         chosen = null;
@@ -250,11 +250,11 @@ public class Proposer {
         round = round.stream().filter(one -> !one.isAnswered()).toList();
     }
 
-    private void accept(State state) {
-        accept(Judgement.of(round, state, ballot));
+    private void accept(RegisterState state) {
+        accept(BatchResult.of(round, state, ballot));
     }
 
-    private void accept(Judgement judged) {
+    private void accept(BatchResult judged) {
         phase = Phase.ACCEPTING;
         chosen = null;
         judgement = judged;
@@ -262,15 +262,15 @@ public class Proposer {
         votes.clear();
         nextPromises.clear();
         next = port.nextBallot();
-        port.ask(new Question.Accept(ballot, judged.after(), next));
+        port.ask(new AcceptorRequest.Accept(ballot, judged.after(), next));
     }
 
-    private void voted(NodeId from, Answer.Voted vote) {
+    private void voted(NodeId from, AcceptorReply.Voted vote) {
         votes.add(from);
         if (vote.nextPromised()) {
             nextPromises.add(from);
         }
-        Judgement judged = judgement;
+        BatchResult judged = judgement;
         if (judged != null && port.electorate().isQuorum(votes::contains)) {
             List<Proposal> answered = round;
             boolean sparesPhase1 = port.electorate().isQuorum(nextPromises::contains);
@@ -287,7 +287,7 @@ public class Proposer {
         chosen = known;
     }
 
-    private static void tell(List<Proposal> proposals, List<Outcome> outcomes) {
+    private static void tell(List<Proposal> proposals, List<RegisterResult> outcomes) {
         for (int i = 0; i < proposals.size(); i++) {
             proposals.get(i).answer(outcomes.get(i));
         }
@@ -299,12 +299,17 @@ public class Proposer {
     }
 
     /** Whether answers to this request may still bring the round to its end. */
-    public boolean isAsking(Question request) {
+    public boolean isAsking(AcceptorRequest request) {
         return switch (request) {
-            case Question.Prepare(Ballot asked) -> phase == Phase.PREPARING && asked.equals(ballot);
-            case Question.Accept accept ->
+            case AcceptorRequest.Prepare(Ballot asked) ->
+                    phase == Phase.PREPARING && asked.equals(ballot);
+            case AcceptorRequest.Accept accept ->
                     phase == Phase.ACCEPTING && accept.ballot().equals(ballot);
-            case Question.Read _, Question.Copy _, Question.Hold _, Question.Drop _ -> false;
+            case AcceptorRequest.Read _,
+                    AcceptorRequest.Copy _,
+                    AcceptorRequest.Hold _,
+                    AcceptorRequest.Drop _ ->
+                    false;
         };
     }
 

@@ -39,15 +39,15 @@ public record Receipts(List<Receipt> kept, Ballot archived) {
     }
 
     /** What a write of this id is to be told, or null where no receipt of it is kept. */
-    public @Nullable Outcome answerTo(RequestId id) {
+    public @Nullable RegisterResult answerTo(RequestId id) {
         for (Receipt receipt : kept) {
             if (receipt.id().equals(id)) {
                 return receipt.isWritten()
-                        ? new Outcome.Written(receipt.version())
-                        : new Outcome.ConditionFailed(receipt.version());
+                        ? new RegisterResult.Written(receipt.version())
+                        : new RegisterResult.ConditionFailed(receipt.version());
             }
             if (receipt.id().isNamedAs(id)) {
-                return Outcome.IdInUse.ID_IN_USE;
+                return RegisterResult.IdInUse.ID_IN_USE;
             }
         }
         return null;

@@ -15,7 +15,7 @@ public record Register(
         Ballot ballot,
         boolean voted,
         Knowledge knowledge,
-        State state) {
+        RegisterState state) {
 
     /** What a replica knows of its own earlier votes for a key. */
     public enum Knowledge {

@@ -80,7 +80,7 @@ public final class RegisterCodec {
     }
 
     /** Writes a lock's token, or that there is none. */
-    public static void encode(Output out, @Nullable Fence fence) {
+    public static void encode(Output out, @Nullable FencingToken fence) {
         out.text(fence == null ? "" : fence.lock());
         if (fence != null) {
             out.varint(fence.token());
@@ -88,7 +88,7 @@ public final class RegisterCodec {
     }
 
     /** Reads it. */
-    public static @Nullable Fence decodeFence(Input in) throws MalformedException {
+    public static @Nullable FencingToken decodeFence(Input in) throws MalformedException {
         String lock = in.text();
         if (lock.isEmpty()) {
             return null;
@@ -97,14 +97,14 @@ public final class RegisterCodec {
         if (token < 0) {
             throw new MalformedException("the token " + token + " of '" + lock + "'");
         }
-        return new Fence(lock, token);
+        return new FencingToken(lock, token);
     }
 
     /** Writes a state. */
-    public static void encode(Output out, State state) {
+    public static void encode(Output out, RegisterState state) {
         Version version = state.version();
         Intent intent = state.intent();
-        boolean isLeftOut = State.LEFT_OUT.equals(state.content());
+        boolean isLeftOut = RegisterState.LEFT_OUT.equals(state.content());
         boolean hasReceipts = !state.receipts().equals(Receipts.NONE);
         out.u8(
                 (version == null ? 0 : HAS_VERSION)
@@ -119,10 +119,10 @@ public final class RegisterCodec {
             VersionCodec.encode(out, content == null ? Tombstone.TOMBSTONE : content);
         }
         encode(out, state.fence());
-        Memory memory = state.memory();
+        RecentWrites memory = state.memory();
         encode(out, memory.forgotten());
         out.varint(memory.runs().size());
-        for (Memory.Run run : memory.runs()) {
+        for (RecentWrites.Run run : memory.runs()) {
             encode(out, run.ballot());
             out.u64(run.life());
             out.varint(run.first());
@@ -183,21 +183,23 @@ public final class RegisterCodec {
     }
 
     /** Reads one. */
-    public static State decodeState(Input in) throws MalformedException {
+    public static RegisterState decodeState(Input in) throws MalformedException {
         int flags = in.u8();
         Version version = (flags & HAS_VERSION) != 0 ? decodeVersion(in) : null;
-        Value value = (flags & LEFT_OUT) != 0 ? State.LEFT_OUT : VersionCodec.decodeValue(in);
-        Fence fence = decodeFence(in);
+        Value value =
+                (flags & LEFT_OUT) != 0 ? RegisterState.LEFT_OUT : VersionCodec.decodeValue(in);
+        FencingToken fence = decodeFence(in);
         Ballot forgotten = decodeBallot(in);
         int count = in.count(MIN_RUN_BYTES);
-        List<Memory.Run> runs = new ArrayList<>(count);
+        List<RecentWrites.Run> runs = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
-            runs.add(new Memory.Run(decodeBallot(in), in.u64(), in.varint(), in.varint()));
+            runs.add(new RecentWrites.Run(decodeBallot(in), in.u64(), in.varint(), in.varint()));
         }
         Content content = value instanceof Content there ? there : null;
         Receipts receipts = (flags & HAS_RECEIPTS) != 0 ? decodeReceipts(in) : Receipts.NONE;
         Intent intent = (flags & HAS_INTENT) != 0 ? decodeIntent(in) : null;
-        return new State(version, content, fence, new Memory(runs, forgotten), receipts, intent);
+        return new RegisterState(
+                version, content, fence, new RecentWrites(runs, forgotten), receipts, intent);
     }
 
     /** Writes a register. */

@@ -2,10 +2,10 @@
  * The rules of strong keys: each key is a linearizable register, replicated on its primaries by
  * CASPaxos (Rystsov 2018).
  *
- * <p>Start with {@link coterie.replication.register.State}, the content of a register, and {@link
- * coterie.replication.register.Acceptor}, a replica's role. {@link
+ * <p>Start with {@link coterie.replication.register.RegisterState}, the content of a register, and
+ * {@link coterie.replication.register.Acceptor}, a replica's role. {@link
  * coterie.replication.register.Proposer} changes a register, and {@link
- * coterie.replication.register.Reading} reads one. They are independent of time, messages and
+ * coterie.replication.register.QuorumRead} reads one. They are independent of time, messages and
  * disks. The caller must make a promise durable before it is sent.
  */
 @NullMarked

@@ -1,14 +1,14 @@
 package coterie.replication.repair;
 
-import coterie.replication.hint.MissedHints;
+import coterie.replication.hint.DroppedHintRepair;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.storage.Owed;
-import coterie.storage.OwedChange;
+import coterie.storage.PendingRepair;
+import coterie.storage.PendingRepairChange;
 import coterie.storage.merkle.TreeQuery;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -48,15 +48,15 @@ public final class AntiEntropy {
     private final RepairContext repair;
     private final ShardContext shard;
     private final List<PartitionId> partitions;
-    private final Map<Pair, Partnership> partnerships = new TreeMap<>();
-    private final SequencedSet<Pair> urgent = new LinkedHashSet<>();
-    private final Deque<Pair> scheduled = new ArrayDeque<>();
-    private final Set<Pair> running = new TreeSet<>();
-    private final Map<Pair, Runnable> waitingForRoom = new LinkedHashMap<>();
-    private final Map<PartitionId, Pair> costly = new TreeMap<>();
-    private final MissedHints missedHints;
+    private final Map<PartitionPeer, Partnership> partnerships = new TreeMap<>();
+    private final SequencedSet<PartitionPeer> urgent = new LinkedHashSet<>();
+    private final Deque<PartitionPeer> scheduled = new ArrayDeque<>();
+    private final Set<PartitionPeer> running = new TreeSet<>();
+    private final Map<PartitionPeer, Runnable> waitingForRoom = new LinkedHashMap<>();
+    private final Map<PartitionId, PartitionPeer> costly = new TreeMap<>();
+    private final DroppedHintRepair missedHints;
     private long attempts;
-    private Set<Pair> unfinished = new TreeSet<>();
+    private Set<PartitionPeer> unfinished = new TreeSet<>();
     private volatile boolean hasPartners;
     private volatile AntiEntropyStatus status = AntiEntropyStatus.NONE;
 
@@ -64,7 +64,7 @@ public final class AntiEntropy {
      * @param partitions those of the shard
      */
     public AntiEntropy(
-            RepairContext repair, MissedHints missedHints, List<PartitionId> partitions) {
+            RepairContext repair, DroppedHintRepair missedHints, List<PartitionId> partitions) {
         this.repair = repair;
         this.shard = repair.shard();
         this.partitions = partitions;
@@ -73,14 +73,14 @@ public final class AntiEntropy {
     }
 
     private void meet() {
-        Map<Pair, Partnership> before = new TreeMap<>(partnerships);
+        Map<PartitionPeer, Partnership> before = new TreeMap<>(partnerships);
         partnerships.clear();
         for (PartitionId partition : partitions) {
             List<NodeId> replicas = shard.holders().now(partition);
             for (NodeId peer : replicas) {
                 CommonRecords common = CommonRecords.of(partition, replicas, shard.self(), peer);
                 if (common != null) {
-                    Pair pair = new Pair(partition, peer);
+                    PartitionPeer pair = new PartitionPeer(partition, peer);
                     partnerships.put(pair, new Partnership(common, before.get(pair)));
                 }
             }
@@ -108,8 +108,8 @@ public final class AntiEntropy {
     private static final class Partnership {
         private final CommonRecords common;
         private long lastAttempt;
-        private Exchange.@Nullable Ending lastEnding;
-        private Exchange.@Nullable Result verified;
+        private RepairSession.@Nullable Ending lastEnding;
+        private RepairSession.@Nullable Result verified;
         private long verifiedAtMillis;
 
         /** What was told of the pair before is still told, but proves nothing any more. */
@@ -141,8 +141,8 @@ public final class AntiEntropy {
         pursueOwedAgain();
     }
 
-    private static Owed owed(Pair pair) {
-        return new Owed(pair.partition(), pair.peer(), Owed.Reason.EMPTY_START);
+    private static PendingRepair owed(PartitionPeer pair) {
+        return new PendingRepair(pair.partition(), pair.peer(), PendingRepair.Reason.EMPTY_START);
     }
 
     /**
@@ -151,17 +151,19 @@ public final class AntiEntropy {
      */
     private void acknowledgeStart() {
         if (shard.engine().startedEmpty()) {
-            Set<Owed> all = new TreeSet<>();
+            Set<PendingRepair> all = new TreeSet<>();
             partnerships.keySet().forEach(pair -> all.add(owed(pair)));
             for (PartitionId partition : partitions) {
                 List<NodeId> toBe = shard.holders().besides(partition);
                 if (toBe.contains(shard.self())) {
-                    toBe.forEach(peer -> all.add(owed(new Pair(partition, peer))));
-                    all.remove(owed(new Pair(partition, shard.self())));
+                    toBe.forEach(peer -> all.add(owed(new PartitionPeer(partition, peer))));
+                    all.remove(owed(new PartitionPeer(partition, shard.self())));
                 }
             }
             shard.engine()
-                    .change(new OwedChange.AcknowledgeStart(List.copyOf(all)), this::pursueOwed);
+                    .change(
+                            new PendingRepairChange.AcknowledgeStart(List.copyOf(all)),
+                            this::pursueOwed);
         }
     }
 
@@ -179,9 +181,9 @@ public final class AntiEntropy {
     }
 
     private void pursueOwed() {
-        for (Owed owed : shard.engine().owed().keySet()) {
-            Pair pair = new Pair(owed.partition(), owed.peer());
-            if (owed.reason() == Owed.Reason.EMPTY_START
+        for (PendingRepair owed : shard.engine().owed().keySet()) {
+            PartitionPeer pair = new PartitionPeer(owed.partition(), owed.peer());
+            if (owed.reason() == PendingRepair.Reason.EMPTY_START
                     && partnerships.containsKey(pair)
                     && shard.isInReach(pair.peer())) {
                 urgent.add(pair);
@@ -199,12 +201,12 @@ public final class AntiEntropy {
         long now = shard.environment().nanos();
         boolean withAll = true;
         for (NodeId replica : shard.holders().now(partition)) {
-            Pair pair = new Pair(partition, replica);
+            PartitionPeer pair = new PartitionPeer(partition, replica);
             Partnership partnership = partnerships.get(pair);
             if (partnership == null) {
                 continue;
             }
-            Exchange.Result verified = partnership.verified;
+            RepairSession.Result verified = partnership.verified;
             boolean isRecent =
                     verified != null
                             && now - verified.askedAtNanos() < withinMillis * NANOS_PER_MILLI;
@@ -231,11 +233,11 @@ public final class AntiEntropy {
     }
 
     private void proceed() {
-        List<Pair> urgentLater = new ArrayList<>();
-        List<Pair> later = new ArrayList<>();
+        List<PartitionPeer> urgentLater = new ArrayList<>();
+        List<PartitionPeer> later = new ArrayList<>();
         while (running.size() < MAX_EXCHANGES) {
             boolean isUrgent = !urgent.isEmpty();
-            Pair pair = next();
+            PartitionPeer pair = next();
             if (pair == null) {
                 break;
             }
@@ -244,7 +246,7 @@ public final class AntiEntropy {
             } else if (shard.isInReach(pair.peer())) {
                 exchange(pair);
             } else {
-                over(pair, Exchange.Ending.UNREACHABLE);
+                over(pair, RepairSession.Ending.UNREACHABLE);
             }
         }
         // However often a pair is asked for while it is compared, it is compared once more.
@@ -252,11 +254,11 @@ public final class AntiEntropy {
         scheduled.addAll(later);
     }
 
-    private @Nullable Pair next() {
+    private @Nullable PartitionPeer next() {
         return urgent.isEmpty() ? scheduled.poll() : urgent.removeFirst();
     }
 
-    private Partnership partnership(Pair pair) {
+    private Partnership partnership(PartitionPeer pair) {
         Partnership partnership = partnerships.get(pair);
         if (partnership == null) {
             throw new IllegalArgumentException("nothing in common: " + pair);
@@ -264,12 +266,12 @@ public final class AntiEntropy {
         return partnership;
     }
 
-    private void exchange(Pair pair) {
+    private void exchange(PartitionPeer pair) {
         running.add(pair);
         Epoch epoch = shard.epoch();
         Partnership partnership = partnership(pair);
         partnership.lastAttempt = ++attempts;
-        new Exchange(
+        new RepairSession(
                         repair,
                         partnership.common,
                         later -> letsOn(pair, later),
@@ -277,7 +279,7 @@ public final class AntiEntropy {
                 .start();
     }
 
-    private boolean letsOn(Pair pair, Runnable later) {
+    private boolean letsOn(PartitionPeer pair, Runnable later) {
         boolean hasTurn = pair.equals(costly.get(pair.partition())) || takesRoom(pair);
         if (!hasTurn) {
             waitingForRoom.put(pair, later);
@@ -286,12 +288,12 @@ public final class AntiEntropy {
     }
 
     /** One of a partition at a time, for what one peer brings another one need not bring again. */
-    private boolean takesRoom(Pair pair) {
+    private boolean takesRoom(PartitionPeer pair) {
         return costly.size() < MAX_COSTLY && costly.putIfAbsent(pair.partition(), pair) == null;
     }
 
     private void letOn() {
-        for (Pair pair : List.copyOf(waitingForRoom.keySet())) {
+        for (PartitionPeer pair : List.copyOf(waitingForRoom.keySet())) {
             // One that is let on may end at once, and let on others before this loop comes to them.
             if (waitingForRoom.containsKey(pair) && takesRoom(pair)) {
                 waitingForRoom.remove(pair).run();
@@ -299,12 +301,12 @@ public final class AntiEntropy {
         }
     }
 
-    private void ended(Pair pair, Epoch epoch, Exchange.Result result) {
+    private void ended(PartitionPeer pair, Epoch epoch, RepairSession.Result result) {
         running.remove(pair);
         costly.remove(pair.partition(), pair);
         if (!epoch.equals(shard.epoch())) {
             shard.happened(Event.EXCHANGE_FAILED);
-        } else if (result.ending() == Exchange.Ending.VERIFIED) {
+        } else if (result.ending() == RepairSession.Ending.VERIFIED) {
             long ageMillis = (shard.environment().nanos() - result.askedAtNanos()) / 1_000_000;
             partnership(pair).verified = result;
             partnership(pair).verifiedAtMillis = shard.environment().wallMillis() - ageMillis;
@@ -321,14 +323,14 @@ public final class AntiEntropy {
         proceed();
     }
 
-    private void settle(Pair pair, long commit) {
-        Owed owed = owed(pair);
+    private void settle(PartitionPeer pair, long commit) {
+        PendingRepair owed = owed(pair);
         if (shard.engine().owed().containsKey(owed)) {
-            shard.engine().change(new OwedChange.Settle(owed, commit), () -> {});
+            shard.engine().change(new PendingRepairChange.Settle(owed, commit), () -> {});
         }
     }
 
-    private void over(Pair pair, Exchange.Ending ending) {
+    private void over(PartitionPeer pair, RepairSession.Ending ending) {
         partnership(pair).lastEnding = ending;
         unfinished.remove(pair);
         publish(status, 0, 0);
@@ -355,7 +357,7 @@ public final class AntiEntropy {
         Environment.Timer again = shard.environment().after(RETRY_NANOS, () -> forgot(durable));
         shard.engine()
                 .change(
-                        new OwedChange.Forgot(),
+                        new PendingRepairChange.Forgot(),
                         () -> {
                             again.cancel();
                             acknowledgeStart();
@@ -368,7 +370,7 @@ public final class AntiEntropy {
         boolean mayOwe = shard.engine().startedEmpty() && hasPartners;
         return !mayOwe
                 && shard.engine().owed().keySet().stream()
-                        .noneMatch(owed -> owed.reason() == Owed.Reason.EMPTY_START);
+                        .noneMatch(owed -> owed.reason() == PendingRepair.Reason.EMPTY_START);
     }
 
     /** How far the last round has come; from any thread. */
@@ -377,12 +379,12 @@ public final class AntiEntropy {
     }
 
     /** What is known of each pair, in their order. */
-    public List<PeerExchange> exchanges() {
-        List<PeerExchange> all = new ArrayList<>(partnerships.size());
+    public List<PeerRepairStatus> exchanges() {
+        List<PeerRepairStatus> all = new ArrayList<>(partnerships.size());
         partnerships.forEach((pair, partnership) -> {
-            Exchange.Ending ending = partnership.lastEnding;
+            RepairSession.Ending ending = partnership.lastEnding;
             all.add(
-                    new PeerExchange(
+                    new PeerRepairStatus(
                             pair.partition(),
                             pair.peer(),
                             partnership.verifiedAtMillis,
@@ -392,7 +394,7 @@ public final class AntiEntropy {
     }
 
     /** The last exchange with the peer that verified the partition, or null if none has. */
-    Exchange.@Nullable Result lastVerified(Pair pair) {
+    RepairSession.@Nullable Result lastVerified(PartitionPeer pair) {
         return partnership(pair).verified;
     }
 }

@@ -24,7 +24,7 @@ final class DifferingKeys {
     private @Nullable Key position;
     private boolean ended;
     private List<Key> keys = List.of();
-    private Exchange.@Nullable Ending broken;
+    private RepairSession.@Nullable Ending broken;
 
     /**
      * @param listener hears of each lot
@@ -48,7 +48,7 @@ final class DifferingKeys {
     }
 
     /** Why it could not go on, or null if it could. */
-    Exchange.@Nullable Ending broken() {
+    RepairSession.@Nullable Ending broken() {
         return broken;
     }
 
@@ -77,7 +77,7 @@ final class DifferingKeys {
                     repair.shard()
                             .environment()
                             .after(
-                                    Exchange.PAUSE_NANOS,
+                                    RepairSession.PAUSE_NANOS,
                                     () ->
                                             compare(
                                                     first.differing().getLast(),
@@ -110,7 +110,7 @@ final class DifferingKeys {
         listener.accept(this);
     }
 
-    private void breakOff(Exchange.Ending why) {
+    private void breakOff(RepairSession.Ending why) {
         broken = why;
         listener.accept(this);
     }

@@ -23,7 +23,7 @@ final class DifferingLeaves {
     private static final int EQUAL_AS_EMPTY = 8;
 
     /** A run that is so long goes over no more gaps, since runs are looked at side by side. */
-    private static final int LONG_RUN = TreeShape.MAX_LEAVES / Exchange.MAX_RUNS;
+    private static final int LONG_RUN = TreeShape.MAX_LEAVES / RepairSession.MAX_RUNS;
 
     private final BitSet differing = new BitSet();
     private final BitSet equal = new BitSet();

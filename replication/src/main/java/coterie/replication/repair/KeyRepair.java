@@ -1,15 +1,15 @@
 package coterie.replication.repair;
 
 import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.message.Reply;
-import coterie.replication.message.Request;
+import coterie.replication.message.PeerReply;
+import coterie.replication.message.PeerRequest;
 import coterie.replication.replica.Completeness;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ReplicationOperation;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
-import coterie.storage.Held;
+import coterie.storage.RecordLookup;
 import coterie.storage.SharedRecord;
 import coterie.storage.version.DivergedException;
 import coterie.storage.version.Siblings;
@@ -25,7 +25,7 @@ final class KeyRepair extends ReplicationOperation<KeyRepair.Ending> {
 
     /**
      * Much less than the longest time of a request, so that no version is carried about for longer
-     * than a {@link CollectionProof} waits.
+     * than a {@link PurgeProof} waits.
      */
     static final long TIMEOUT_NANOS = 10_000_000_000L;
 
@@ -55,12 +55,12 @@ final class KeyRepair extends ReplicationOperation<KeyRepair.Ending> {
         armDeadline();
         call(
                 peer,
-                id -> Request.Read.ofAll(id, shard().epoch(), key()),
+                id -> PeerRequest.Read.ofAll(id, shard().epoch(), key()),
                 there -> shard().engine().read(key(), here -> bringTogether(here, there)),
                 _ -> finish(Ending.FAILED));
     }
 
-    private void bringTogether(Held here, Reply.HeldReply there) {
+    private void bringTogether(RecordLookup here, PeerReply.ReadReply there) {
         if (hasEnded()) {
             return;
         }
@@ -75,7 +75,7 @@ final class KeyRepair extends ReplicationOperation<KeyRepair.Ending> {
             finish(Ending.FAILED);
             return;
         }
-        int copiesHere = here instanceof Held.Found found ? found.record().copies() : 0;
+        int copiesHere = here instanceof RecordLookup.Found found ? found.record().copies() : 0;
         int copies = Math.max(1, Math.max(copiesHere, there.record().copies()));
         boolean lacksHere = lacks(here.siblings(), copiesHere, merged, copies);
         boolean lacksThere =

@@ -1,16 +1,16 @@
 package coterie.replication.repair;
 
+import coterie.replication.message.PeerReply;
 import coterie.replication.message.RepairReply;
 import coterie.replication.message.RepairRequest;
-import coterie.replication.message.Reply;
 import coterie.replication.replica.Completeness;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.replication.shard.Operation;
 import coterie.ring.HashRange;
 import coterie.ring.Key;
-import coterie.storage.Expected;
-import coterie.storage.Held;
+import coterie.storage.ExpectedVersion;
 import coterie.storage.Page;
+import coterie.storage.RecordLookup;
 import coterie.storage.Scan;
 import coterie.storage.merkle.TreeShape;
 import coterie.storage.merkle.VersionDigest;
@@ -100,7 +100,7 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
     record Compared(List<Key> differing, @Nullable Key resumeAfter) implements Result {}
 
     /** The comparison was aborted. */
-    record Broken(Exchange.Ending ending) implements Result {}
+    record Broken(RepairSession.Ending ending) implements Result {}
 
     void start() {
         armDeadline();
@@ -124,7 +124,7 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
                     common.peer(),
                     this::request,
                     this::answered,
-                    failure -> finish(new Broken(Exchange.Ending.of(failure))));
+                    failure -> finish(new Broken(RepairSession.Ending.of(failure))));
         }
         if (needsOwn && !hasEnded()) {
             Scan scan =
@@ -152,7 +152,7 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
 
     private void scanned(@Nullable Page<Scan.Entry, Key> page) {
         if (page == null) {
-            finish(new Broken(Exchange.Ending.of(Reply.Reason.OVERLOADED)));
+            finish(new Broken(RepairSession.Ending.of(PeerReply.Reason.OVERLOADED)));
         }
         if (page == null || hasEnded()) {
             return;
@@ -182,25 +182,25 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
     private @Nullable Version versionOf(Scan.Entry entry) {
         Key key = entry.key();
         return switch (entry.held()) {
-            case Held.Found found -> {
+            case RecordLookup.Found found -> {
                 if (found.record().copies() < common.minCopies()) {
                     yield null;
                 }
                 if (!found.record().verified()) {
                     completeness.verify(key);
                 }
-                yield new Version(key, Expected.of(key, found.record()).digest());
+                yield new Version(key, ExpectedVersion.of(key, found.record()).digest());
             }
-            case Held.Damaged _ -> new Version(key, null);
-            case Held.Missing _ -> null;
+            case RecordLookup.Damaged _ -> new Version(key, null);
+            case RecordLookup.Missing _ -> null;
         };
     }
 
     private void answered(RepairReply.Versions page) {
         if (!makesSense(page)) {
-            finish(new Broken(Exchange.Ending.GARBAGE));
+            finish(new Broken(RepairSession.Ending.GARBAGE));
         } else {
-            for (Expected version : page.versions()) {
+            for (ExpectedVersion version : page.versions()) {
                 peers.add(new Version(version.key(), version.digest()));
             }
             peersAfter = page.resumeAfter();
@@ -212,7 +212,7 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
     /** Whether the page holds keys of these leaves only, in their order, and leads on. */
     private boolean makesSense(RepairReply.Versions page) {
         Key last = peersAfter;
-        for (Expected version : page.versions()) {
+        for (ExpectedVersion version : page.versions()) {
             Key key = version.key();
             if (!range.contains(key.hash()) || (last != null && !precedes(last, key))) {
                 return false;
@@ -286,6 +286,6 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
 
     @Override
     protected void expired() {
-        finish(new Broken(Exchange.Ending.TIMED_OUT));
+        finish(new Broken(RepairSession.Ending.TIMED_OUT));
     }
 }

@@ -1,19 +1,19 @@
 package coterie.replication.repair;
 
 import coterie.replication.hint.HintAges;
+import coterie.replication.message.PeerReply;
 import coterie.replication.message.RepairReply;
 import coterie.replication.message.RepairRequest;
-import coterie.replication.message.Reply;
-import coterie.replication.replica.ForgottenEntries;
+import coterie.replication.replica.PrunedContextEntries;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.storage.Collect;
-import coterie.storage.Expected;
-import coterie.storage.Held;
+import coterie.storage.ExpectedVersion;
 import coterie.storage.Page;
+import coterie.storage.Purge;
+import coterie.storage.RecordLookup;
 import coterie.storage.Scan;
 import coterie.storage.TombstoneScan;
 import coterie.storage.version.CausalContext;
@@ -35,9 +35,9 @@ import org.jspecify.annotations.Nullable;
  * the entries that only keep superseded values from returning. Each crash of a replica adds an
  * entry to the context of every key that it writes afterwards.
  *
- * <p>Each replica proves independently that a purge is safe ({@link CollectionProof}). The first
- * node of the partition's preference list proposes the purge. Each replica agrees by its own proof,
- * and only for the exact version that it holds. Then all purge ({@link TombstoneCollection}).
+ * <p>Each replica proves independently that a purge is safe ({@link PurgeProof}). The first node of
+ * the partition's preference list proposes the purge. Each replica agrees by its own proof, and
+ * only for the exact version that it holds. Then all purge ({@link PurgeOperation}).
  */
 public final class TombstoneCollector {
 
@@ -63,10 +63,10 @@ public final class TombstoneCollector {
 
     private final ShardContext shard;
     private final AntiEntropy antiEntropy;
-    private final ForgottenEntries forgotten;
+    private final PrunedContextEntries forgotten;
     private final List<PartitionId> partitions;
     private final long graceNanos;
-    private final Map<PartitionId, CollectionProof> proofs = new TreeMap<>();
+    private final Map<PartitionId, PurgeProof> proofs = new TreeMap<>();
     private final Map<NodeId, Long> noHintBefore = new TreeMap<>();
     private final NavigableSet<PartitionId> due = new TreeSet<>();
     private boolean collecting;
@@ -79,7 +79,7 @@ public final class TombstoneCollector {
     public TombstoneCollector(
             ShardContext shard,
             AntiEntropy antiEntropy,
-            ForgottenEntries forgotten,
+            PrunedContextEntries forgotten,
             List<PartitionId> partitions) {
         this.shard = shard;
         this.forgotten = forgotten;
@@ -96,7 +96,7 @@ public final class TombstoneCollector {
         due.clear();
         for (PartitionId partition : partitions) {
             if (shard.holders().now(partition).contains(shard.self())) {
-                proofs.put(partition, new CollectionProof(graceNanos));
+                proofs.put(partition, new PurgeProof(graceNanos));
             }
         }
     }
@@ -168,11 +168,11 @@ public final class TombstoneCollector {
         return nowNanos - longestAgo;
     }
 
-    private List<Exchange.@Nullable Result> exchanges(PartitionId partition) {
-        List<Exchange.@Nullable Result> exchanges = new ArrayList<>();
+    private List<RepairSession.@Nullable Result> exchanges(PartitionId partition) {
+        List<RepairSession.@Nullable Result> exchanges = new ArrayList<>();
         for (NodeId replica : shard.holders().now(partition)) {
             if (!replica.equals(shard.self())) {
-                exchanges.add(antiEntropy.lastVerified(new Pair(partition, replica)));
+                exchanges.add(antiEntropy.lastVerified(new PartitionPeer(partition, replica)));
             }
         }
         return exchanges;
@@ -217,7 +217,7 @@ public final class TombstoneCollector {
     }
 
     private boolean mayGo(PartitionId partition, TombstoneScan.Entry entry) {
-        CollectionProof proof = proofs.get(partition);
+        PurgeProof proof = proofs.get(partition);
         long age = shard.environment().wallMillis() - entry.storedAtMillis();
         return proof != null
                 && shard.holders().areSettled()
@@ -229,7 +229,7 @@ public final class TombstoneCollector {
     private record Ripe(TombstoneScan.Entry entry, @Nullable Key before) {}
 
     /** The purgeable part of a stored record. */
-    private record Found(Collect collect, int copies, @Nullable Key before) {}
+    private record Found(Purge collect, int copies, @Nullable Key before) {}
 
     /** Reads what is held under the keys, in their order, but for what is not to go any more. */
     private void read(List<Ripe> ripe, Consumer<List<Found>> listener) {
@@ -254,17 +254,17 @@ public final class TombstoneCollector {
         }
     }
 
-    private static @Nullable Found found(Ripe ripe, Held held) {
-        if (!(held instanceof Held.Found(var record)) || !record.verified()) {
+    private static @Nullable Found found(Ripe ripe, RecordLookup held) {
+        if (!(held instanceof RecordLookup.Found(var record)) || !record.verified()) {
             return null;
         }
         CausalContext idle = record.siblings().idle().common(ripe.entry().idle());
         boolean goesWhole = ripe.entry().idle().isEmpty();
-        if (goesWhole ? !Collect.holdsTombstonesAlone(record) : idle.isEmpty()) {
+        if (goesWhole ? !Purge.holdsTombstonesAlone(record) : idle.isEmpty()) {
             return null;
         }
-        Expected version = Expected.of(ripe.entry().key(), record);
-        return new Found(new Collect(version, idle), record.copies(), ripe.before());
+        ExpectedVersion version = ExpectedVersion.of(ripe.entry().key(), record);
+        return new Found(new Purge(version, idle), record.copies(), ripe.before());
     }
 
     private void propose(PartitionId partition, List<Found> found, Runnable then) {
@@ -274,7 +274,7 @@ public final class TombstoneCollector {
         }
         int copies = found.getFirst().copies();
         boolean areOfContexts = found.getFirst().collect().isOfContext();
-        List<Collect> lot = new ArrayList<>();
+        List<Purge> lot = new ArrayList<>();
         List<Found> rest = new ArrayList<>();
         for (Found one : found) {
             boolean isAlike =
@@ -287,8 +287,8 @@ public final class TombstoneCollector {
         }
         List<NodeId> replicas = shard.holders().now(partition);
         List<NodeId> others = replicas.subList(1, Math.min(copies, replicas.size()));
-        var proposal = new TombstoneCollection.Lot(partition, found.getFirst().before(), lot);
-        new TombstoneCollection(shard, this, others, proposal, () -> propose(partition, rest, then))
+        var proposal = new PurgeOperation.Lot(partition, found.getFirst().before(), lot);
+        new PurgeOperation(shard, this, others, proposal, () -> propose(partition, rest, then))
                 .start();
     }
 
@@ -296,7 +296,7 @@ public final class TombstoneCollector {
      * Answers a proposer. To drop is decided by this node's own proof once more: the request may be
      * a late one, and the tombstone have come back since, in the same version.
      */
-    void asked(RepairRequest.CollectTombstones request, Consumer<Reply> listener) {
+    void asked(RepairRequest.CollectTombstones request, Consumer<PeerReply> listener) {
         switch (request.phase()) {
             case AGREE -> agree(request, agreed -> listener.accept(reply(request, agreed)));
             case DROP ->
@@ -309,11 +309,11 @@ public final class TombstoneCollector {
         }
     }
 
-    private Reply reply(RepairRequest.CollectTombstones request, List<@Nullable Collect> agreed) {
+    private PeerReply reply(RepairRequest.CollectTombstones request, List<@Nullable Purge> agreed) {
         BitSet which = new BitSet();
         List<CausalContext> idle = new ArrayList<>();
         for (int i = 0; i < agreed.size(); i++) {
-            Collect one = agreed.get(i);
+            Purge one = agreed.get(i);
             which.set(i, one != null);
             idle.add(one == null ? CausalContext.EMPTY : one.idle());
         }
@@ -321,7 +321,7 @@ public final class TombstoneCollector {
     }
 
     private void agree(
-            RepairRequest.CollectTombstones request, Consumer<List<@Nullable Collect>> answer) {
+            RepairRequest.CollectTombstones request, Consumer<List<@Nullable Purge>> answer) {
         find(request, request.after(), new ArrayList<>(), 1, answer);
     }
 
@@ -334,9 +334,9 @@ public final class TombstoneCollector {
             @Nullable Key after,
             List<Ripe> ripe,
             int pages,
-            Consumer<List<@Nullable Collect>> answer) {
+            Consumer<List<@Nullable Purge>> answer) {
         PartitionId partition = request.partition();
-        List<Collect> asked = request.tombstones();
+        List<Purge> asked = request.tombstones();
         Set<Key> wanted = new TreeSet<>();
         asked.forEach(one -> wanted.add(one.expected().key()));
         shard.engine()
@@ -363,14 +363,14 @@ public final class TombstoneCollector {
                         });
     }
 
-    private static boolean isBeyond(Key key, List<Collect> asked) {
+    private static boolean isBeyond(Key key, List<Purge> asked) {
         return asked.isEmpty() || Scan.ORDER.compare(key, asked.getLast().expected().key()) >= 0;
     }
 
     /** For each place what of it may go here, too, or null. */
-    private static List<@Nullable Collect> common(List<Collect> asked, List<Found> found) {
-        List<@Nullable Collect> common = new ArrayList<>(asked.size());
-        for (Collect one : asked) {
+    private static List<@Nullable Purge> common(List<Purge> asked, List<Found> found) {
+        List<@Nullable Purge> common = new ArrayList<>(asked.size());
+        for (Purge one : asked) {
             common.add(
                     found.stream()
                             .map(held -> common(one, held.collect()))
@@ -381,10 +381,10 @@ public final class TombstoneCollector {
         return common;
     }
 
-    private static @Nullable Collect common(Collect asked, Collect held) {
+    private static @Nullable Purge common(Purge asked, Purge held) {
         if (asked.isOfContext() && asked.expected().key().equals(held.expected().key())) {
             CausalContext idle = asked.idle().common(held.idle());
-            return idle.isEmpty() ? null : new Collect(held.expected(), idle);
+            return idle.isEmpty() ? null : new Purge(held.expected(), idle);
         }
         return asked.equals(held) ? held : null;
     }

@@ -1,12 +1,12 @@
 package coterie.replication.repair;
 
-import coterie.replication.replica.ForgottenEntries;
+import coterie.replication.replica.PrunedContextEntries;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.storage.Change;
-import coterie.storage.Collect;
-import coterie.storage.Held;
+import coterie.storage.Purge;
+import coterie.storage.RecordLookup;
 import coterie.storage.UpdateOutcome;
 import java.util.BitSet;
 import java.util.List;
@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 final class TombstoneDrop {
 
     private final ShardContext shard;
-    private final ForgottenEntries forgotten;
-    private final List<Collect> asked;
+    private final PrunedContextEntries forgotten;
+    private final List<Purge> asked;
     private final Consumer<BitSet> listener;
     private final BitSet gone = new BitSet();
     private int outstanding;
@@ -31,8 +31,8 @@ final class TombstoneDrop {
      */
     TombstoneDrop(
             ShardContext shard,
-            ForgottenEntries forgotten,
-            List<Collect> asked,
+            PrunedContextEntries forgotten,
+            List<Purge> asked,
             Consumer<BitSet> listener) {
         this.shard = shard;
         this.forgotten = forgotten;
@@ -44,7 +44,7 @@ final class TombstoneDrop {
     /**
      * @param agreed for each place what of it may go, or null
      */
-    void start(List<@Nullable Collect> agreed) {
+    void start(List<@Nullable Purge> agreed) {
         if (asked.isEmpty()) {
             listener.accept(gone);
         }
@@ -57,7 +57,7 @@ final class TombstoneDrop {
                             listener.accept(gone);
                         }
                     };
-            Collect proven = agreed.get(place);
+            Purge proven = agreed.get(place);
             if (proven != null) {
                 collect(proven, then);
             } else {
@@ -66,7 +66,7 @@ final class TombstoneDrop {
         }
     }
 
-    private void collect(Collect collect, Consumer<Boolean> then) {
+    private void collect(Purge collect, Consumer<Boolean> then) {
         Key key = collect.expected().key();
         shard.engine()
                 .update(
@@ -88,7 +88,7 @@ final class TombstoneDrop {
     }
 
     /** What was dropped when it was first told to needs no proof. */
-    private void reject(Collect collect, Consumer<Boolean> then) {
+    private void reject(Purge collect, Consumer<Boolean> then) {
         shard.engine()
                 .read(
                         collect.expected().key(),
@@ -100,7 +100,7 @@ final class TombstoneDrop {
                                                             .idle()
                                                             .common(collect.idle())
                                                             .isEmpty()
-                                            : held instanceof Held.Missing;
+                                            : held instanceof RecordLookup.Missing;
                             if (!isGone) {
                                 shard.happened(Event.DROP_REFUSED);
                             }

@@ -1,18 +1,18 @@
 package coterie.replication.repair;
 
+import coterie.replication.message.PeerReply;
 import coterie.replication.message.RepairReply;
 import coterie.replication.message.RepairRequest;
-import coterie.replication.message.Reply;
 import coterie.replication.replica.Completeness;
 import coterie.replication.shard.BackgroundBudget;
-import coterie.replication.shard.Holders;
+import coterie.replication.shard.ReplicaPlacement;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
-import coterie.storage.Expected;
-import coterie.storage.Held;
+import coterie.storage.ExpectedVersion;
 import coterie.storage.Hint;
 import coterie.storage.Page;
+import coterie.storage.RecordLookup;
 import coterie.storage.Scan;
 import coterie.storage.StoredRecord;
 import coterie.storage.merkle.TreeQuery;
@@ -53,7 +53,7 @@ final class TransferSource {
      * end.
      */
     boolean serves(NodeId from, RepairRequest.FetchRecords fetch) {
-        Holders holders = shard.holders();
+        ReplicaPlacement holders = shard.holders();
         if (!shard.rings().topology().isChanging()) {
             return holders.commonCopies(fetch.partition(), from).contains(fetch.minCopies());
         }
@@ -119,9 +119,10 @@ final class TransferSource {
                         scan,
                         page -> {
                             if (page == null) {
-                                Reply.Reason reason = Reply.Reason.OVERLOADED;
+                                PeerReply.Reason reason = PeerReply.Reason.OVERLOADED;
                                 shard.reply(
-                                        from, new Reply.Refused(fetch.id(), shard.epoch(), reason));
+                                        from,
+                                        new PeerReply.Refused(fetch.id(), shard.epoch(), reason));
                             } else {
                                 answer(from, fetch, page);
                             }
@@ -134,7 +135,7 @@ final class TransferSource {
         long bytes = 0;
         Key last = fetch.after();
         for (Scan.Entry entry : page.entries()) {
-            if (entry.held() instanceof Held.Found(StoredRecord record)
+            if (entry.held() instanceof RecordLookup.Found(StoredRecord record)
                     && record.copies() >= fetch.minCopies()
                     && record.copies() <= fetch.maxCopies()) {
                 bytes += weightBytes(entry.key(), record);
@@ -143,7 +144,7 @@ final class TransferSource {
                     return;
                 }
                 copies.add(new RepairReply.Copy(entry.key(), record.shared()));
-            } else if (entry.held() instanceof Held.Damaged) {
+            } else if (entry.held() instanceof RecordLookup.Damaged) {
                 completeness.verify(entry.key());
             }
             last = entry.key();
@@ -169,8 +170,8 @@ final class TransferSource {
                 costBytes);
     }
 
-    private void later(NodeId to, Reply reply, long costBytes) {
-        long wait = shard.budget().spendWithin(costBytes, FetchedPage.TIMEOUT_NANOS / 2);
+    private void later(NodeId to, PeerReply reply, long costBytes) {
+        long wait = shard.budget().spendWithin(costBytes, PageFetch.TIMEOUT_NANOS / 2);
         if (wait > 0) {
             shard.environment().after(wait, () -> shard.reply(to, reply));
         } else {
@@ -180,7 +181,7 @@ final class TransferSource {
 
     /** Says which of the versions are not held here, just so and durably. */
     void asked(NodeId from, RepairRequest.FindMissing find) {
-        List<Expected> versions = find.versions();
+        List<ExpectedVersion> versions = find.versions();
         BitSet missing = new BitSet();
         int[] outstanding = {versions.size()};
         if (versions.isEmpty()) {
@@ -188,7 +189,7 @@ final class TransferSource {
         }
         for (int i = 0; i < versions.size(); i++) {
             int place = i;
-            Expected version = versions.get(i);
+            ExpectedVersion version = versions.get(i);
             shard.engine()
                     .read(
                             version.key(),
@@ -201,9 +202,9 @@ final class TransferSource {
         }
     }
 
-    private static boolean isHeld(Expected version, Held held) {
-        return held instanceof Held.Found(StoredRecord record)
-                && Expected.of(version.key(), record).equals(version);
+    private static boolean isHeld(ExpectedVersion version, RecordLookup held) {
+        return held instanceof RecordLookup.Found(StoredRecord record)
+                && ExpectedVersion.of(version.key(), record).equals(version);
     }
 
     private void answer(NodeId from, RepairRequest.FindMissing find, BitSet missing) {

@@ -1,8 +1,8 @@
 package coterie.replication.repair;
 
+import coterie.replication.message.PeerReply;
 import coterie.replication.message.RepairReply;
 import coterie.replication.message.RepairRequest;
-import coterie.replication.message.Reply;
 import coterie.replication.shard.Operation;
 import coterie.ring.PartitionId;
 import coterie.storage.merkle.TreeQuery;
@@ -76,7 +76,7 @@ final class TreeComparison extends Operation<TreeComparison.Result> {
     }
 
     /** The comparison was aborted. */
-    record Broken(Exchange.Ending ending) implements Result {}
+    record Broken(RepairSession.Ending ending) implements Result {}
 
     void start() {
         armDeadline();
@@ -115,7 +115,7 @@ final class TreeComparison extends Operation<TreeComparison.Result> {
 
         private void askPeer(@Nullable TreeView view) {
             if (view == null) {
-                finish(new Broken(Exchange.Ending.of(Reply.Reason.OVERLOADED)));
+                finish(new Broken(RepairSession.Ending.of(PeerReply.Reason.OVERLOADED)));
             }
             if (view == null || hasEnded()) {
                 return;
@@ -131,7 +131,7 @@ final class TreeComparison extends Operation<TreeComparison.Result> {
                         common.peer(),
                         this::request,
                         this::answered,
-                        failure -> finish(new Broken(Exchange.Ending.of(failure))));
+                        failure -> finish(new Broken(RepairSession.Ending.of(failure))));
             }
         }
 
@@ -142,9 +142,9 @@ final class TreeComparison extends Operation<TreeComparison.Result> {
 
         private void answered(RepairReply.TreeDigests digests) {
             if (!digests.trusted()) {
-                finish(new Broken(Exchange.Ending.NOT_COMPARABLE));
+                finish(new Broken(RepairSession.Ending.NOT_COMPARABLE));
             } else if (!addsUp(digests)) {
-                finish(new Broken(Exchange.Ending.GARBAGE));
+                finish(new Broken(RepairSession.Ending.GARBAGE));
             } else if (level == 0
                     && !digests.children().equals(children)
                     && !mayDescend.getAsBoolean()) {
@@ -184,6 +184,6 @@ final class TreeComparison extends Operation<TreeComparison.Result> {
 
     @Override
     protected void expired() {
-        finish(new Broken(Exchange.Ending.TIMED_OUT));
+        finish(new Broken(RepairSession.Ending.TIMED_OUT));
     }
 }

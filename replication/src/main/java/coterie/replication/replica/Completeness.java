@@ -1,13 +1,13 @@
 package coterie.replication.replica;
 
-import coterie.replication.hint.MissedHints;
+import coterie.replication.hint.DroppedHintRepair;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.storage.Owed;
-import coterie.storage.OwedChange;
+import coterie.storage.PendingRepair;
+import coterie.storage.PendingRepairChange;
 import coterie.storage.StoredRecord;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -46,14 +46,14 @@ import java.util.TreeSet;
 public final class Completeness {
 
     private final ShardContext shard;
-    private final MissedHints missedHints;
+    private final DroppedHintRepair missedHints;
     private final Set<Key> verifying = new TreeSet<>();
     private final Set<PartitionId> shaken = new TreeSet<>();
 
     /**
      * @param missedHints told of partitions of which a record is damaged
      */
-    public Completeness(ShardContext shard, MissedHints missedHints) {
+    public Completeness(ShardContext shard, DroppedHintRepair missedHints) {
         this.shard = shard;
         this.missedHints = missedHints;
     }
@@ -71,7 +71,7 @@ public final class Completeness {
         if (!shard.knowsItsAge()) {
             return false;
         }
-        SortedMap<Owed, Long> owed = shard.engine().owed();
+        SortedMap<PendingRepair, Long> owed = shard.engine().owed();
         boolean mayOwe = shard.engine().startedEmpty();
         if (owed.isEmpty() && !mayOwe && shaken.isEmpty()) {
             return true;
@@ -88,7 +88,10 @@ public final class Completeness {
                     !peer.equals(shard.self())
                             && (mayOwe
                                     || owed.containsKey(
-                                            new Owed(partition, peer, Owed.Reason.EMPTY_START)));
+                                            new PendingRepair(
+                                                    partition,
+                                                    peer,
+                                                    PendingRepair.Reason.EMPTY_START)));
             if (isMissing) {
                 missing++;
                 if (place < least || r + missing + 1 > place + 1) {
@@ -101,11 +104,11 @@ public final class Completeness {
 
     /** Whether a comparison is owed with a node that is no replica of the partition now. */
     private static boolean owesToOthers(
-            SortedMap<Owed, Long> owed, PartitionId partition, List<NodeId> replicas) {
+            SortedMap<PendingRepair, Long> owed, PartitionId partition, List<NodeId> replicas) {
         return owed.keySet().stream()
                 .anyMatch(one ->
                         one.partition().equals(partition)
-                                && one.reason() == Owed.Reason.EMPTY_START
+                                && one.reason() == PendingRepair.Reason.EMPTY_START
                                 && !replicas.contains(one.peer()));
     }
 
@@ -116,8 +119,8 @@ public final class Completeness {
      */
     public void ringChanged() {
         shaken.clear();
-        for (Owed owed : shard.engine().owed().keySet()) {
-            if (owed.reason() == Owed.Reason.EMPTY_START) {
+        for (PendingRepair owed : shard.engine().owed().keySet()) {
+            if (owed.reason() == PendingRepair.Reason.EMPTY_START) {
                 shaken.add(owed.partition());
             }
         }
@@ -129,8 +132,8 @@ public final class Completeness {
      * a note of before came to the disk after the ring had changed.
      */
     public void passOn() {
-        for (Owed owed : shard.engine().owed().keySet()) {
-            if (owed.reason() == Owed.Reason.EMPTY_START
+        for (PendingRepair owed : shard.engine().owed().keySet()) {
+            if (owed.reason() == PendingRepair.Reason.EMPTY_START
                     && !shard.holders().isOne(owed.partition(), owed.peer())) {
                 shaken.add(owed.partition());
             }
@@ -158,8 +161,12 @@ public final class Completeness {
             shaken.remove(partition);
             settleWithOthers(partition);
         } else {
-            Owed owed = new Owed(partition, peer, Owed.Reason.EMPTY_START);
-            shard.engine().change(new OwedChange.Note(owed), () -> note(partition, epoch, peers));
+            PendingRepair owed =
+                    new PendingRepair(partition, peer, PendingRepair.Reason.EMPTY_START);
+            shard.engine()
+                    .change(
+                            new PendingRepairChange.Note(owed),
+                            () -> note(partition, epoch, peers));
         }
     }
 
@@ -170,9 +177,10 @@ public final class Completeness {
                 .owed()
                 .forEach((owed, commit) -> {
                     if (owed.partition().equals(partition)
-                            && owed.reason() == Owed.Reason.EMPTY_START
+                            && owed.reason() == PendingRepair.Reason.EMPTY_START
                             && !(isMine && shard.holders().isOne(partition, owed.peer()))) {
-                        shard.engine().change(new OwedChange.Settle(owed, commit), () -> {});
+                        shard.engine()
+                                .change(new PendingRepairChange.Settle(owed, commit), () -> {});
                     }
                 });
     }
@@ -182,13 +190,13 @@ public final class Completeness {
      * progress.
      */
     public void verify(Key key) {
-        if (verifying.size() < Verification.MAX_IN_FLIGHT && verifying.add(key)) {
+        if (verifying.size() < RecordRecovery.MAX_IN_FLIGHT && verifying.add(key)) {
             missedHints.doubt(shard.rings().partitionOf(key));
             List<NodeId> others =
                     shard.rings().replicas(key, StoredRecord.MAX_COPIES).primaries().stream()
                             .filter(other -> !other.equals(shard.self()))
                             .toList();
-            new Verification(shard, key, others, () -> verifying.remove(key)).start();
+            new RecordRecovery(shard, key, others, () -> verifying.remove(key)).start();
         }
     }
 }

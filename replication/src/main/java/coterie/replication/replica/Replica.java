@@ -3,22 +3,22 @@ package coterie.replication.replica;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.BucketProperties.Conflict;
 import coterie.replication.api.Quorum;
-import coterie.replication.api.QuorumTerms;
-import coterie.replication.message.Reply;
-import coterie.replication.message.Reply.Reason;
-import coterie.replication.message.Request;
+import coterie.replication.api.QuorumSpec;
+import coterie.replication.message.PeerReply;
+import coterie.replication.message.PeerReply.Reason;
+import coterie.replication.message.PeerRequest;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.storage.Held;
-import coterie.storage.KeepHint;
 import coterie.storage.Listing;
 import coterie.storage.Merge;
+import coterie.storage.RecordLookup;
 import coterie.storage.SharedRecord;
 import coterie.storage.Slot;
+import coterie.storage.StoreHint;
 import coterie.storage.Update;
 import coterie.storage.UpdateListener;
 import coterie.storage.UpdateOutcome;
@@ -47,12 +47,12 @@ public final class Replica {
         this.completeness = completeness;
     }
 
-    public void read(NodeId from, Request.Read request) {
+    public void read(NodeId from, PeerRequest.Read request) {
         read(request, reply -> shard.reply(from, reply));
     }
 
     /** Tells what this node holds of the key, and whether that may count. */
-    public void read(Request.Read request, Consumer<Reply.HeldReply> listener) {
+    public void read(PeerRequest.Read request, Consumer<PeerReply.ReadReply> listener) {
         if (request.withHints()) {
             shard.engine()
                     .readWithHints(request.key(), held -> listener.accept(reply(request, held)));
@@ -61,15 +61,15 @@ public final class Replica {
         }
     }
 
-    private Reply.HeldReply reply(Request.Read request, Held held) {
+    private PeerReply.ReadReply reply(PeerRequest.Read request, RecordLookup held) {
         if (!held.verified()) {
             completeness.verify(request.key());
         }
-        int copies = held instanceof Held.Found found ? found.record().copies() : 0;
+        int copies = held instanceof RecordLookup.Found found ? found.record().copies() : 0;
         boolean verified =
                 held.verified() && completeness.countsFor(request.key(), request.n(), request.r());
-        Reply.HeldReply reply =
-                new Reply.HeldReply(
+        PeerReply.ReadReply reply =
+                new PeerReply.ReadReply(
                         request.id(),
                         shard.epoch(),
                         new SharedRecord(held.siblings(), copies),
@@ -80,7 +80,7 @@ public final class Replica {
                 : reply;
     }
 
-    public void replicate(NodeId from, Request.Replicate request) {
+    public void replicate(NodeId from, PeerRequest.Replicate request) {
         NodeId primary = request.hintFor();
         NodeId holder = primary == null ? shard.self() : primary;
         Reason rejection = rejection(request.epoch(), request.key(), holder);
@@ -91,7 +91,7 @@ public final class Replica {
             Slot slot = new Slot.Own(request.key());
             store(from, slot, merge, request.timeoutMillis(), outcome -> stored(request, outcome));
         } else if (shard.takesHints()) {
-            KeepHint hint = new KeepHint(request.record(), true);
+            StoreHint hint = new StoreHint(request.record(), true);
             Slot slot = new Slot.Hint(primary, request.key());
             store(from, slot, hint, request.timeoutMillis(), outcome -> stored(request, outcome));
         } else {
@@ -110,18 +110,18 @@ public final class Replica {
         return epoch.equals(shard.epoch()) ? Reason.MISDIRECTED : Reason.OTHER_EPOCH;
     }
 
-    private void reject(NodeId from, Request<?> request, Reason reason) {
+    private void reject(NodeId from, PeerRequest<?> request, Reason reason) {
         shard.happened(Event.MISDIRECTED);
-        shard.reply(from, new Reply.Refused(request.id(), shard.epoch(), reason));
+        shard.reply(from, new PeerReply.Refused(request.id(), shard.epoch(), reason));
     }
 
-    private Reply stored(Request.Replicate request, UpdateOutcome outcome) {
+    private PeerReply stored(PeerRequest.Replicate request, UpdateOutcome outcome) {
         return outcome instanceof UpdateOutcome.Durable
-                ? new Reply.Stored(request.id(), shard.epoch())
-                : new Reply.Refused(request.id(), shard.epoch(), Reason.of(outcome));
+                ? new PeerReply.Stored(request.id(), shard.epoch())
+                : new PeerReply.Refused(request.id(), shard.epoch(), Reason.of(outcome));
     }
 
-    public void deliver(NodeId from, Request.Deliver request) {
+    public void deliver(NodeId from, PeerRequest.Deliver request) {
         Reason rejection = rejection(request.epoch(), request.key(), shard.self());
         PartitionId partition = shard.rings().partitionOf(request.key());
         if (rejection == null
@@ -143,7 +143,7 @@ public final class Replica {
             Slot slot,
             Update update,
             int timeoutMillis,
-            Function<UpdateOutcome, Reply> answer) {
+            Function<UpdateOutcome, PeerReply> answer) {
         long deadline = shard.environment().nanos() + timeoutMillis * 1_000_000L;
         shard.engine()
                 .update(
@@ -163,19 +163,19 @@ public final class Replica {
     }
 
     /** The receiver sets the pace of what it is brought. */
-    private Reply delivered(Request.Deliver request, UpdateOutcome outcome) {
+    private PeerReply delivered(PeerRequest.Deliver request, UpdateOutcome outcome) {
         if (!(outcome instanceof UpdateOutcome.Durable)) {
-            return new Reply.Refused(request.id(), shard.epoch(), Reason.of(outcome));
+            return new PeerReply.Refused(request.id(), shard.epoch(), Reason.of(outcome));
         }
         long pauseNanos = shard.budget().spendOnWrite(request.record().siblings().sizeBytes());
         int pauseMillis = (int) Math.min(LONGEST_PAUSE_MILLIS, pauseNanos / 1_000_000);
-        return new Reply.Delivered(request.id(), shard.epoch(), pauseMillis);
+        return new PeerReply.Delivered(request.id(), shard.epoch(), pauseMillis);
     }
 
-    public void list(NodeId from, Request.ListKeys request) {
+    public void list(NodeId from, PeerRequest.ListKeys request) {
         BucketProperties bucket = shard.rings().bucket(request.bucket());
         Quorum read =
-                QuorumTerms.ofListing(bucket, bucket.r())
+                QuorumSpec.ofListing(bucket, bucket.r())
                         .among(shard.rings().reads().claimingMembers());
         Listing listing =
                 new Listing(
@@ -192,11 +192,11 @@ public final class Replica {
                                 shard.reply(
                                         from,
                                         page == null
-                                                ? new Reply.Refused(
+                                                ? new PeerReply.Refused(
                                                         request.id(),
                                                         shard.epoch(),
                                                         Reason.OVERLOADED)
-                                                : new Reply.Keys(
+                                                : new PeerReply.Keys(
                                                         request.id(),
                                                         shard.epoch(),
                                                         page.entries(),

@@ -3,9 +3,9 @@ package coterie.replication.report;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.api.Reports;
-import coterie.replication.message.Reply;
-import coterie.replication.message.Request.ReportRequest;
+import coterie.replication.api.ReportService;
+import coterie.replication.message.PeerReply;
+import coterie.replication.message.PeerRequest.ReportRequest;
 import coterie.replication.shard.Call;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.NodeId;
@@ -13,7 +13,7 @@ import coterie.storage.Mailbox;
 import java.util.function.Consumer;
 
 /** Requests status reports from members, and serves this node's own. */
-public final class Reporting implements Reports {
+public final class Reporting implements ReportService {
 
     private final ShardContext shard;
     private final Mailbox mailbox;
@@ -47,10 +47,10 @@ public final class Reporting implements Reports {
                 report -> mailbox.post(() -> shard.reply(from, reply(from, request.id(), report))));
     }
 
-    private Reply reply(NodeId to, long id, Report report) {
+    private PeerReply reply(NodeId to, long id, Report report) {
         boolean fits = to.equals(shard.self()) || report.text().getBytes(UTF_8).length <= MAX_BYTES;
         return report.state() == ReplicaState.OK && fits
-                ? new Reply.Reported(id, shard.epoch(), report.text())
-                : new Reply.Refused(id, shard.epoch(), Reply.Reason.UNSUPPORTED);
+                ? new PeerReply.Reported(id, shard.epoch(), report.text())
+                : new PeerReply.Refused(id, shard.epoch(), PeerReply.Reason.UNSUPPORTED);
     }
 }

@@ -1,7 +1,6 @@
 package coterie.replication.request;
 
 import coterie.replication.api.BucketProperties;
-import coterie.replication.api.Count;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.GetRequest;
@@ -9,14 +8,15 @@ import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
-import coterie.replication.api.QuorumTerms;
+import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReadOutcome;
-import coterie.replication.api.Trace;
+import coterie.replication.api.ReplicaCount;
+import coterie.replication.api.RequestTrace;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.hint.HintKeeping;
-import coterie.replication.message.Reply;
-import coterie.replication.message.Request;
-import coterie.replication.replica.ForgottenEntries;
+import coterie.replication.hint.HintWriter;
+import coterie.replication.message.PeerReply;
+import coterie.replication.message.PeerRequest;
+import coterie.replication.replica.PrunedContextEntries;
 import coterie.replication.replica.Replica;
 import coterie.replication.shard.Call;
 import coterie.replication.shard.Event;
@@ -45,20 +45,20 @@ public final class Coordinator {
 
     private final ShardContext shard;
     private final Replica replica;
-    private final ForgottenEntries forgotten;
+    private final PrunedContextEntries forgotten;
     private final HybridClock clock = new HybridClock();
-    private final HintKeeping hintKeeping;
+    private final HintWriter hintKeeping;
     private final ForwardedRequests forwarded;
 
     /**
      * @param replica this node's own
      * @param forgotten what it has lately forgotten of its keys' contexts
      */
-    public Coordinator(ShardContext shard, Replica replica, ForgottenEntries forgotten) {
+    public Coordinator(ShardContext shard, Replica replica, PrunedContextEntries forgotten) {
         this.shard = shard;
         this.replica = replica;
         this.forgotten = forgotten;
-        this.hintKeeping = new HintKeeping(shard);
+        this.hintKeeping = new HintWriter(shard);
         this.forwarded = new ForwardedRequests(shard.environment(), shard::happened);
     }
 
@@ -71,11 +71,11 @@ public final class Coordinator {
         return clock;
     }
 
-    public HintKeeping hintKeeping() {
+    public HintWriter hintKeeping() {
         return hintKeeping;
     }
 
-    ForgottenEntries forgotten() {
+    PrunedContextEntries forgotten() {
         return forgotten;
     }
 
@@ -101,8 +101,8 @@ public final class Coordinator {
         }
         BucketProperties bucket = shard.rings().bucket(request.key().bucket());
         int members = shard.rings().reads().claimingMembers();
-        QuorumTerms terms =
-                QuorumTerms.settle(
+        QuorumSpec terms =
+                QuorumSpec.settle(
                         request.n(), request.r(), request.kind(), bucket.r(), bucket, members);
         if (terms == null) {
             listener.accept(invalid(request.n(), request.r(), bucket.r(), bucket, members));
@@ -119,12 +119,14 @@ public final class Coordinator {
         }
     }
 
-    private void read(GetRequest request, QuorumTerms terms, Consumer<ReadOutcome> listener) {
+    private void read(GetRequest request, QuorumSpec terms, Consumer<ReadOutcome> listener) {
         long deadline = shard.environment().nanos() + request.timeoutNanos();
         Consumer<ReadOutcome> once =
                 outcome -> {
                     long left = deadline - shard.environment().nanos();
-                    if (left > 0 && lacksContextAlone(outcome) && Survey.hasRoom(shard)) {
+                    if (left > 0
+                            && lacksContextAlone(outcome)
+                            && ClusterContextRead.hasRoom(shard)) {
                         readAllThatIsKnown(request, terms, left, outcome, listener);
                     } else {
                         listener.accept(outcome);
@@ -149,7 +151,7 @@ public final class Coordinator {
     /** What nobody knows any more is not waited for; all else the answer must include. */
     private void readAllThatIsKnown(
             GetRequest request,
-            QuorumTerms terms,
+            QuorumSpec terms,
             long leftNanos,
             ReadOutcome failure,
             Consumer<ReadOutcome> listener) {
@@ -166,14 +168,14 @@ public final class Coordinator {
                     }
                 };
         long timeout = Latencies.waitNanos(leftNanos);
-        new Survey(shard, request.key(), terms.copies(), timeout, next).start();
+        new ClusterContextRead(shard, request.key(), terms.copies(), timeout, next).start();
     }
 
     /**
      * Whether a request with such a quorum may be answered, as far as the lease is concerned. It is
      * looked at once more before the answer.
      */
-    private boolean hasLease(QuorumTerms terms, Consumer<? super Failure.NoLease> listener) {
+    private boolean hasLease(QuorumSpec terms, Consumer<? super Failure.NoLease> listener) {
         if (terms.isSloppy() || shard.mayServeStrict()) {
             return true;
         }
@@ -203,8 +205,8 @@ public final class Coordinator {
         }
         BucketProperties bucket = shard.rings().bucket(request.key().bucket());
         int members = shard.rings().reads().claimingMembers();
-        QuorumTerms terms =
-                QuorumTerms.settle(
+        QuorumSpec terms =
+                QuorumSpec.settle(
                         request.n(), request.w(), request.kind(), bucket.w(), bucket, members);
         if (terms == null) {
             listener.accept(invalid(request.n(), request.w(), bucket.w(), bucket, members));
@@ -219,7 +221,7 @@ public final class Coordinator {
     }
 
     /** Has the write coordinated by whoever may do so by the ring in force. */
-    public void put(PutRequest request, QuorumTerms terms, Consumer<WriteOutcome> listener) {
+    public void put(PutRequest request, QuorumSpec terms, Consumer<WriteOutcome> listener) {
         if (isReplica(request.key(), terms.n())) {
             write(request, Target.primary(shard.self()), terms, true, listener);
         } else {
@@ -230,7 +232,7 @@ public final class Coordinator {
     private void write(
             PutRequest request,
             Target self,
-            QuorumTerms terms,
+            QuorumSpec terms,
             boolean mayForward,
             Consumer<WriteOutcome> listener) {
         new WriteOperation(this, request, self, terms, mayForward, listener).start();
@@ -241,7 +243,7 @@ public final class Coordinator {
     }
 
     /** Hands the write to another replica of its key. */
-    void forward(PutRequest request, QuorumTerms terms, Consumer<WriteOutcome> listener) {
+    void forward(PutRequest request, QuorumSpec terms, Consumer<WriteOutcome> listener) {
         PreferenceList list = shard.rings().replicas(request.key(), terms.n());
         List<NodeId> candidates =
                 shard.inOrderOfAsking(list.primaries()).stream()
@@ -255,7 +257,7 @@ public final class Coordinator {
      * Whether this node may coordinate a write of the key where no replica can. One that comes or
      * goes may not: it would be gone, if the change is undone or ends, with what nobody else has.
      */
-    boolean mayStandIn(Key key, QuorumTerms terms) {
+    boolean mayStandIn(Key key, QuorumSpec terms) {
         return terms.isSloppy()
                 && shard.takesHints()
                 && shard.rings().topology().isSettledMember(shard.self())
@@ -263,7 +265,7 @@ public final class Coordinator {
     }
 
     /** Coordinates a write of which no replica has taken notice, as a fallback for the first. */
-    void standIn(PutRequest request, QuorumTerms terms, Consumer<WriteOutcome> listener) {
+    void standIn(PutRequest request, QuorumSpec terms, Consumer<WriteOutcome> listener) {
         shard.happened(Event.WRITE_COORDINATED_BY_FALLBACK);
         PreferenceList list = shard.rings().replicas(request.key(), terms.n());
         Target self = new Target(shard.self(), list.primaries().getFirst());
@@ -271,18 +273,18 @@ public final class Coordinator {
     }
 
     /** Coordinates a write that another node has forwarded. */
-    public void forwarded(NodeId from, Request.ForwardWrite request) {
+    public void forwarded(NodeId from, PeerRequest.ForwardWrite request) {
         answerOnce(
                 from,
                 request,
                 listener -> {
                     if (!isReplica(request.key(), request.terms().n())) {
                         shard.happened(Event.MISDIRECTED);
-                        Reply.Reason reason =
+                        PeerReply.Reason reason =
                                 request.epoch().equals(shard.epoch())
-                                        ? Reply.Reason.MISDIRECTED
-                                        : Reply.Reason.OTHER_EPOCH;
-                        listener.accept(new Reply.Refused(request.id(), shard.epoch(), reason));
+                                        ? PeerReply.Reason.MISDIRECTED
+                                        : PeerReply.Reason.OTHER_EPOCH;
+                        listener.accept(new PeerReply.Refused(request.id(), shard.epoch(), reason));
                         return;
                     }
                     coordinate(
@@ -293,26 +295,28 @@ public final class Coordinator {
     }
 
     /** Does not coordinate it, and will not do so where a duplicate comes. */
-    public void rejectForwarded(NodeId from, Request.ForwardWrite request, Reply.Reason reason) {
+    public void rejectForwarded(
+            NodeId from, PeerRequest.ForwardWrite request, PeerReply.Reason reason) {
         answerOnce(
                 from,
                 request,
                 listener ->
-                        listener.accept(new Reply.Refused(request.id(), shard.epoch(), reason)));
+                        listener.accept(
+                                new PeerReply.Refused(request.id(), shard.epoch(), reason)));
     }
 
     /** Whether the write was forwarded here before. */
-    public boolean remembers(NodeId from, Request.ForwardWrite request) {
+    public boolean remembers(NodeId from, PeerRequest.ForwardWrite request) {
         return forwarded.remembers(from, request.id());
     }
 
     private void answerOnce(
-            NodeId from, Request.ForwardWrite request, Consumer<Consumer<Reply>> write) {
+            NodeId from, PeerRequest.ForwardWrite request, Consumer<Consumer<PeerReply>> write) {
         forwarded.once(from, request.id(), write, reply -> shard.reply(from, reply));
     }
 
     private void coordinate(
-            NodeId from, Request.ForwardWrite request, Consumer<WriteOutcome> listener) {
+            NodeId from, PeerRequest.ForwardWrite request, Consumer<WriteOutcome> listener) {
         if (hasLease(request.terms(), listener) && shard.inFlight().admit(listener)) {
             PutRequest put =
                     new PutRequest(
@@ -324,7 +328,7 @@ public final class Coordinator {
                             request.terms().count(),
                             request.terms().kind(),
                             request.timeoutMillis() * 1_000_000L,
-                            request.isTraced() ? new Trace() : null);
+                            request.isTraced() ? new RequestTrace() : null);
             Target self = Target.primary(shard.self());
             write(
                     put,
@@ -349,10 +353,10 @@ public final class Coordinator {
      * A closed replica has done nothing, and says so in the way that lets the sender try the next
      * one.
      */
-    private Reply answer(long id, WriteOutcome outcome) {
+    private PeerReply answer(long id, WriteOutcome outcome) {
         return outcome instanceof Failure.NotReady
-                ? new Reply.Refused(id, shard.epoch(), Reply.Reason.NOT_READY)
-                : new Reply.Forwarded(id, shard.epoch(), outcome);
+                ? new PeerReply.Refused(id, shard.epoch(), PeerReply.Reason.NOT_READY)
+                : new PeerReply.Forwarded(id, shard.epoch(), outcome);
     }
 
     public void held(Key key, NodeId member, long timeoutNanos, Consumer<ReadOutcome> listener) {
@@ -364,7 +368,7 @@ public final class Coordinator {
             Target target = Target.primary(member);
             new Call(shard, member, timeoutNanos)
                     .send(
-                            id -> new Request.Read(id, shard.epoch(), key, 1, 1, true),
+                            id -> new PeerRequest.Read(id, shard.epoch(), key, 1, 1, true),
                             held ->
                                     asker.accept(
                                             new ReadOutcome.Read(
@@ -394,24 +398,24 @@ public final class Coordinator {
     }
 
     public void list(ListRequest request, Consumer<ListOutcome> listener) {
-        QuorumTerms terms =
-                QuorumTerms.ofListing(
+        QuorumSpec terms =
+                QuorumSpec.ofListing(
                         shard.rings().bucket(request.bucket()),
-                        request.r() == null ? Count.Word.ONE : request.r());
+                        request.r() == null ? ReplicaCount.Word.ONE : request.r());
         if (shard.inFlight().admit(listener)) {
-            OrdinaryKeys keys = new OrdinaryKeys(shard, terms, request.r() != null);
+            OrdinaryListing keys = new OrdinaryListing(shard, terms, request.r() != null);
             new ListOperation<>(shard, request, keys, shard.inFlight().counted(listener)).start();
         }
     }
 
     private static Failure.InvalidQuorum invalid(
             @Nullable Integer n,
-            @Nullable Count count,
-            Count defaultCount,
+            @Nullable ReplicaCount count,
+            ReplicaCount defaultCount,
             BucketProperties bucket,
             int members) {
         int replicas = n != null ? n : Math.min(bucket.n(), members);
-        Count asked = count != null ? count : defaultCount;
+        ReplicaCount asked = count != null ? count : defaultCount;
         return new Failure.InvalidQuorum(replicas, asked.of(replicas), members);
     }
 }

@@ -3,14 +3,14 @@ package coterie.replication.request;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.PutRequest;
-import coterie.replication.api.QuorumTerms;
+import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.message.Reply;
-import coterie.replication.message.Request;
-import coterie.replication.shard.Calls;
+import coterie.replication.message.PeerReply;
+import coterie.replication.message.PeerRequest;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.Latencies;
 import coterie.replication.shard.Operation;
+import coterie.replication.shard.PendingCalls;
 import coterie.ring.NodeId;
 import coterie.ring.PreferenceList;
 import coterie.ring.Target;
@@ -31,11 +31,11 @@ import java.util.function.Consumer;
  * replica was just heard from, all replicas are probed, and the first to respond gets the write.
  */
 final class ForwardOperation extends Operation<WriteOutcome>
-        implements Calls.Asker<Reply.Forwarded> {
+        implements PendingCalls.Asker<PeerReply.Forwarded> {
 
     private final Coordinator coordinator;
     private final PutRequest request;
-    private final QuorumTerms terms;
+    private final QuorumSpec terms;
     private final Deque<NodeId> candidates;
     private Round round;
     private boolean isProbing;
@@ -50,7 +50,7 @@ final class ForwardOperation extends Operation<WriteOutcome>
     ForwardOperation(
             Coordinator coordinator,
             PutRequest request,
-            QuorumTerms terms,
+            QuorumSpec terms,
             PreferenceList list,
             List<NodeId> candidates,
             Consumer<WriteOutcome> listener) {
@@ -139,8 +139,8 @@ final class ForwardOperation extends Operation<WriteOutcome>
         return mayStandIn;
     }
 
-    private Request.ForwardWrite forwarded(long id) {
-        return new Request.ForwardWrite(
+    private PeerRequest.ForwardWrite forwarded(long id) {
+        return new PeerRequest.ForwardWrite(
                 id,
                 shard().epoch(),
                 request.key(),
@@ -153,13 +153,13 @@ final class ForwardOperation extends Operation<WriteOutcome>
     }
 
     @Override
-    public void answered(NodeId from, Reply.Forwarded reply) {
+    public void answered(NodeId from, PeerReply.Forwarded reply) {
         tracer().heard(from, ReplicaState.OK);
         finish(reply.outcome());
     }
 
     @Override
-    public void rejected(NodeId from, Reply.Refused rejected) {
+    public void rejected(NodeId from, PeerReply.Refused rejected) {
         tracer().heard(from, rejected.reason().state());
         switch (rejected.reason()) {
             case OTHER_EPOCH -> rejectedByRing(shard().isToCome(from, rejected));
@@ -191,7 +191,7 @@ final class ForwardOperation extends Operation<WriteOutcome>
     }
 
     /** Surely nothing was done there: another one may coordinate it. */
-    private void passOn(NodeId from, Reply.Reason reason) {
+    private void passOn(NodeId from, PeerReply.Reason reason) {
         shard().happened(Event.FORWARD_TRIED_NEXT);
         outcome = Failure.Outcome.NOTHING_DONE;
         round = round.with(Target.primary(from), reason.state());

@@ -4,13 +4,13 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
-import coterie.replication.api.QuorumTerms;
+import coterie.replication.api.QuorumSpec;
+import coterie.replication.message.PeerReply;
+import coterie.replication.message.PeerRequest;
 import coterie.replication.message.RegisterReply.Listed;
-import coterie.replication.message.Reply;
-import coterie.replication.message.Request;
-import coterie.replication.shard.Calls;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.Operation;
+import coterie.replication.shard.PendingCalls;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <R> a replica's reply
  */
-public final class ListOperation<R extends Reply> extends Operation<ListOutcome> {
+public final class ListOperation<R extends PeerReply> extends Operation<ListOutcome> {
 
     /** The least keys that are asked of a partition at once. */
     private static final int MIN_PAGE = 8;
@@ -50,7 +50,7 @@ public final class ListOperation<R extends Reply> extends Operation<ListOutcome>
                     .thenComparing(Listed.Entry::ballot, Comparator.reverseOrder());
 
     private final ListRequest request;
-    private final KeySpace<R> keySpace;
+    private final ListingSource<R> keySpace;
     private final int pageLimit;
     private final List<byte[]> listed = new ArrayList<>();
     private final PriorityQueue<Stream> heads =
@@ -66,7 +66,7 @@ public final class ListOperation<R extends Reply> extends Operation<ListOutcome>
     public ListOperation(
             ShardContext shard,
             ListRequest request,
-            KeySpace<R> keySpace,
+            ListingSource<R> keySpace,
             Consumer<ListOutcome> listener) {
         super(shard, request.timeoutNanos(), listener);
         this.request = request;
@@ -94,7 +94,7 @@ public final class ListOperation<R extends Reply> extends Operation<ListOutcome>
     }
 
     /** One replica's remaining keys of a partition, with one page buffered. */
-    private final class Stream implements Calls.Asker<R> {
+    private final class Stream implements PendingCalls.Asker<R> {
         private final Replicas replicas;
         private final int opening = openings;
         private final Deque<Listed.Entry> page = new ArrayDeque<>();
@@ -153,9 +153,9 @@ public final class ListOperation<R extends Reply> extends Operation<ListOutcome>
             }
         }
 
-        private Request<R> query(long id) {
+        private PeerRequest<R> query(long id) {
             return keySpace.query(
-                    new Request.ListKeys(
+                    new PeerRequest.ListKeys(
                             id,
                             shard().epoch(),
                             replicas.partition,
@@ -166,7 +166,7 @@ public final class ListOperation<R extends Reply> extends Operation<ListOutcome>
         }
 
         @Override
-        public void rejected(NodeId from, Reply.Refused rejected) {
+        public void rejected(NodeId from, PeerReply.Refused rejected) {
             if (shard().isToCome(from, rejected)) {
                 return;
             }
@@ -192,7 +192,7 @@ public final class ListOperation<R extends Reply> extends Operation<ListOutcome>
             if (isStale() || !from.equals(replica)) {
                 return;
             }
-            KeySpace.Page next = keySpace.page(reply);
+            ListingSource.Page next = keySpace.page(reply);
             if (next == null) {
                 failed(from, ReplicaState.UNVERIFIED);
                 return;
@@ -249,7 +249,7 @@ public final class ListOperation<R extends Reply> extends Operation<ListOutcome>
 
     private void open() {
         openings++;
-        QuorumTerms terms = keySpace.terms();
+        QuorumSpec terms = keySpace.terms();
         List<Stream> opened = new ArrayList<>();
         for (PartitionId partition : shard().rings().reads().partitioner().all()) {
             for (PreferenceList list : keySpace.lists(partition)) {

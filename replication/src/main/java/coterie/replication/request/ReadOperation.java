@@ -1,18 +1,18 @@
 package coterie.replication.request;
 
-import coterie.replication.api.Evidence;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.GetRequest;
-import coterie.replication.api.QuorumTerms;
+import coterie.replication.api.QuorumReceipt;
+import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReadOutcome;
-import coterie.replication.message.Reply;
-import coterie.replication.message.Request;
+import coterie.replication.message.PeerReply;
+import coterie.replication.message.PeerRequest;
 import coterie.replication.replica.Replica;
-import coterie.replication.shard.Calls;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.Latencies;
 import coterie.replication.shard.Operation;
+import coterie.replication.shard.PendingCalls;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.NodeId;
 import coterie.ring.PreferenceList;
@@ -37,11 +37,12 @@ import org.jspecify.annotations.Nullable;
  * also writes back if a joining node has replied. Otherwise stale replicas are repaired after the
  * response.
  */
-final class ReadOperation extends Operation<ReadOutcome> implements Calls.Asker<Reply.HeldReply> {
+final class ReadOperation extends Operation<ReadOutcome>
+        implements PendingCalls.Asker<PeerReply.ReadReply> {
 
     private final Replica replica;
     private final GetRequest request;
-    private final QuorumTerms terms;
+    private final QuorumSpec terms;
     private final List<NodeId> order;
     private final Replies replies = new Replies();
     private final List<NodeId> emptyFallbacks = new ArrayList<>(0);
@@ -65,7 +66,7 @@ final class ReadOperation extends Operation<ReadOutcome> implements Calls.Asker<
             ShardContext shard,
             Replica replica,
             GetRequest request,
-            QuorumTerms terms,
+            QuorumSpec terms,
             Consumer<ReadOutcome> listener) {
         super(shard, request.timeoutNanos(), request.trace(), listener);
         this.replica = replica;
@@ -152,8 +153,8 @@ final class ReadOperation extends Operation<ReadOutcome> implements Calls.Asker<
         }
     }
 
-    private Request.Read query(long id, Target target) {
-        return new Request.Read(
+    private PeerRequest.Read query(long id, Target target) {
+        return new PeerRequest.Read(
                 id,
                 shard().epoch(),
                 request.key(),
@@ -200,21 +201,21 @@ final class ReadOperation extends Operation<ReadOutcome> implements Calls.Asker<
         }
     }
 
-    private void takeOwn(Reply.HeldReply held) {
+    private void takeOwn(PeerReply.ReadReply held) {
         if (!hasEnded()) {
             answered(shard().self(), held);
         }
     }
 
     @Override
-    public void rejected(NodeId from, Reply.Refused rejected) {
+    public void rejected(NodeId from, PeerReply.Refused rejected) {
         if (!shard().isToCome(from, rejected)) {
             failed(from, rejected.reason().state());
         }
     }
 
     @Override
-    public void answered(NodeId from, Reply.HeldReply held) {
+    public void answered(NodeId from, PeerReply.ReadReply held) {
         if (held.isKnown() && replies.isEmpty()) {
             failed(from, ReplicaState.FAILED);
             return;
@@ -300,7 +301,7 @@ final class ReadOperation extends Operation<ReadOutcome> implements Calls.Asker<
         for (NodeId fallback : emptyFallbacks) {
             informed = informed.with(fallback, ReplicaState.FAILED);
         }
-        if (informed.progress() == Progress.MET) {
+        if (informed.progress() == QuorumProgress.MET) {
             return List.of();
         }
         List<Target> asked = round.awaited();
@@ -315,7 +316,7 @@ final class ReadOperation extends Operation<ReadOutcome> implements Calls.Asker<
     private boolean lacksContext() {
         CausalContext atLeast = request.atLeast();
         return atLeast != null
-                && round.progress() == Progress.MET
+                && round.progress() == QuorumProgress.MET
                 && !replies.merged().context().covers(atLeast);
     }
 
@@ -323,21 +324,21 @@ final class ReadOperation extends Operation<ReadOutcome> implements Calls.Asker<
      * A read that must include a client's context goes on until it does. Only if no primary has
      * ever heard of the key is there nothing to wait for.
      */
-    private Progress progress() {
+    private QuorumProgress progress() {
         if (!lacksContext()) {
             return round.progress();
         }
         if (!round.isComplete()) {
-            return Progress.PENDING;
+            return QuorumProgress.PENDING;
         }
         return replies.merged().context().isEmpty() && round.haveAllPrimariesAnswered()
-                ? Progress.MET
-                : Progress.IMPOSSIBLE;
+                ? QuorumProgress.MET
+                : QuorumProgress.IMPOSSIBLE;
     }
 
     private void meet() {
         Siblings merged = replies.merged();
-        Evidence evidence = round.evidence(shard().self(), shard().epoch());
+        QuorumReceipt evidence = round.evidence(shard().self(), shard().epoch());
         boolean mustLast = round.quorum().overlapsItself() || restsOnNewcomer();
         if (!mustLast || isHeldByQuorums(merged)) {
             answerRead(merged, evidence);
@@ -361,7 +362,7 @@ final class ReadOperation extends Operation<ReadOutcome> implements Calls.Asker<
                 .start();
     }
 
-    private void answerRead(Siblings merged, Evidence evidence) {
+    private void answerRead(Siblings merged, QuorumReceipt evidence) {
         if (terms.isSloppy() || shard().mayServeStrict()) {
             answer(new ReadOutcome.Read(merged, evidence));
         } else {
@@ -392,7 +393,7 @@ final class ReadOperation extends Operation<ReadOutcome> implements Calls.Asker<
         switch (stage) {
             case GATHERING -> {
                 round = round.late();
-                if (progress() == Progress.MET) {
+                if (progress() == QuorumProgress.MET) {
                     meet();
                 } else {
                     shard().happened(Event.REQUEST_TIMED_OUT);

@@ -1,8 +1,8 @@
 package coterie.replication.request;
 
-import coterie.replication.api.Count;
 import coterie.replication.api.Quorum;
-import coterie.replication.api.QuorumTerms;
+import coterie.replication.api.QuorumSpec;
+import coterie.replication.api.ReplicaCount;
 import coterie.ring.NodeId;
 import coterie.ring.PreferenceList;
 import java.util.List;
@@ -26,7 +26,7 @@ record ReplicaSet(Quorum quorum, List<NodeId> primaries, List<NodeId> fallbacks)
      * @param terms of the request; where the list has fewer primaries, they count as N, and where
      *     it has more, the first N count
      */
-    static ReplicaSet of(PreferenceList list, QuorumTerms terms) {
+    static ReplicaSet of(PreferenceList list, QuorumSpec terms) {
         Quorum quorum = terms.among(list.n());
         return new ReplicaSet(
                 quorum,
@@ -38,7 +38,7 @@ record ReplicaSet(Quorum quorum, List<NodeId> primaries, List<NodeId> fallbacks)
     static ReplicaSet majorityOf(PreferenceList list, int n) {
         int size = Math.min(n, list.size());
         return new ReplicaSet(
-                new Quorum(size, Count.Word.QUORUM.of(size), Quorum.Kind.STRICT),
+                new Quorum(size, ReplicaCount.Word.QUORUM.of(size), Quorum.Kind.STRICT),
                 list.all().subList(0, size),
                 List.of());
     }

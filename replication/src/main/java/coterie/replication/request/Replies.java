@@ -1,6 +1,6 @@
 package coterie.replication.request;
 
-import coterie.replication.message.Reply;
+import coterie.replication.message.PeerReply;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
@@ -32,7 +32,7 @@ final class Replies {
      * @throws coterie.storage.version.DivergedException if it contradicts another one; it is not
      *     taken then
      */
-    void add(Target from, Reply.HeldReply reply) {
+    void add(Target from, PeerReply.ReadReply reply) {
         SharedRecord record = reply.isKnown() ? Objects.requireNonNull(first) : reply.record();
         merged = first == null ? record.siblings() : merged.merge(record.siblings());
         first = first == null ? record : first;

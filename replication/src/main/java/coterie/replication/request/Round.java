@@ -1,11 +1,11 @@
 package coterie.replication.request;
 
-import coterie.replication.api.Evidence;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaReport;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.Quorum;
-import coterie.replication.api.QuorumTerms;
+import coterie.replication.api.QuorumReceipt;
+import coterie.replication.api.QuorumSpec;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.PreferenceList;
@@ -49,7 +49,7 @@ final class Round {
     /**
      * @param lists the key's preference lists, one for each ring that the request goes by
      */
-    static Round of(List<PreferenceList> lists, QuorumTerms terms) {
+    static Round of(List<PreferenceList> lists, QuorumSpec terms) {
         List<ReplicaSet> sets = new ArrayList<>(lists.size());
         for (PreferenceList list : lists) {
             sets.add(ReplicaSet.of(list, terms));
@@ -110,25 +110,25 @@ final class Round {
     }
 
     /** How the request stands. */
-    Progress progress() {
-        Progress progress = Progress.MET;
+    QuorumProgress progress() {
+        QuorumProgress progress = QuorumProgress.MET;
         for (ReplicaSet set : sets) {
-            Progress here = progress(set);
-            if (here == Progress.IMPOSSIBLE) {
+            QuorumProgress here = progress(set);
+            if (here == QuorumProgress.IMPOSSIBLE) {
                 return here;
             }
-            progress = here == Progress.MET ? progress : here;
+            progress = here == QuorumProgress.MET ? progress : here;
         }
         return progress;
     }
 
-    private Progress progress(ReplicaSet set) {
+    private QuorumProgress progress(ReplicaSet set) {
         int required = set.quorum().required();
         Places places = places(set);
         if (places.received() >= required) {
-            return Progress.MET;
+            return QuorumProgress.MET;
         }
-        return places.possible() < required ? Progress.IMPOSSIBLE : Progress.PENDING;
+        return places.possible() < required ? QuorumProgress.IMPOSSIBLE : QuorumProgress.PENDING;
     }
 
     /**
@@ -337,8 +337,8 @@ final class Round {
     }
 
     /** On what an answer rests that is given now. */
-    Evidence evidence(NodeId coordinator, Epoch epoch) {
-        return new Evidence(counted(), quorum().required(), coordinator, epoch);
+    QuorumReceipt evidence(NodeId coordinator, Epoch epoch) {
+        return new QuorumReceipt(counted(), quorum().required(), coordinator, epoch);
     }
 
     /** The failure to tell the client, as things stand. */
@@ -353,7 +353,7 @@ final class Round {
         }
         ReplicaSet lacking = sets.getFirst();
         for (ReplicaSet set : sets.reversed()) {
-            lacking = progress(set) == Progress.MET ? lacking : set;
+            lacking = progress(set) == QuorumProgress.MET ? lacking : set;
         }
         return new Failure.QuorumNotMet(
                 lacking.quorum().required(),

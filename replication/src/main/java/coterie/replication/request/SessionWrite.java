@@ -1,12 +1,12 @@
 package coterie.replication.request;
 
 import coterie.replication.api.BucketProperties;
-import coterie.replication.api.Count;
 import coterie.replication.api.Failure;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.PutRequest;
-import coterie.replication.api.QuorumTerms;
+import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.replica.Replica;
 import coterie.replication.shard.ShardContext;
@@ -26,7 +26,7 @@ import java.util.function.Consumer;
 record SessionWrite(
         Coordinator coordinator,
         PutRequest request,
-        QuorumTerms terms,
+        QuorumSpec terms,
         BucketProperties bucket,
         Consumer<WriteOutcome> listener) {
 
@@ -39,8 +39,8 @@ record SessionWrite(
     void start(Replica own) {
         ShardContext shard = coordinator.shard();
         long deadline = shard.environment().nanos() + request.timeoutNanos();
-        QuorumTerms majority =
-                new QuorumTerms(terms.n(), Count.Word.QUORUM, terms.kind(), terms.earlierN());
+        QuorumSpec majority =
+                new QuorumSpec(terms.n(), ReplicaCount.Word.QUORUM, terms.kind(), terms.earlierN());
         GetRequest read =
                 new GetRequest(
                         request.key(),

@@ -3,7 +3,7 @@ package coterie.replication.request;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.GetRequest;
-import coterie.replication.api.QuorumTerms;
+import coterie.replication.api.QuorumSpec;
 import coterie.replication.shard.ReplicationOperation;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.NodeId;
@@ -37,7 +37,7 @@ final class WriteBack extends ReplicationOperation<Failure.@Nullable QuorumNotMe
             ShardContext shard,
             GetRequest read,
             Replies replies,
-            QuorumTerms terms,
+            QuorumSpec terms,
             long timeoutNanos,
             Consumer<Failure.@Nullable QuorumNotMet> listener) {
         super(shard, read.key(), timeoutNanos, read.trace(), listener);
@@ -73,8 +73,8 @@ final class WriteBack extends ReplicationOperation<Failure.@Nullable QuorumNotMe
                 bring(primary);
             }
         }
-        Progress progress = round.progress();
-        if (progress != Progress.PENDING) {
+        QuorumProgress progress = round.progress();
+        if (progress != QuorumProgress.PENDING) {
             conclude(progress);
         }
     }
@@ -100,7 +100,7 @@ final class WriteBack extends ReplicationOperation<Failure.@Nullable QuorumNotMe
         conclude(round.progress());
     }
 
-    private void conclude(Progress progress) {
-        finish(progress == Progress.MET ? null : round.notMet(Failure.Outcome.NOTHING_DONE));
+    private void conclude(QuorumProgress progress) {
+        finish(progress == QuorumProgress.MET ? null : round.notMet(Failure.Outcome.NOTHING_DONE));
     }
 }

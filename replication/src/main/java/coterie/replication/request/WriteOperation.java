@@ -3,7 +3,7 @@ package coterie.replication.request;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.PutRequest;
-import coterie.replication.api.QuorumTerms;
+import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.Latencies;
@@ -11,11 +11,11 @@ import coterie.replication.shard.ReplicationOperation;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
 import coterie.storage.Change;
+import coterie.storage.CommitStep;
 import coterie.storage.CoordinatedWrite;
 import coterie.storage.HybridClock;
-import coterie.storage.KeepWritten;
 import coterie.storage.Slot;
-import coterie.storage.Step;
+import coterie.storage.StoreWriteAsHint;
 import coterie.storage.StoredRecord;
 import coterie.storage.UpdateListener;
 import coterie.storage.UpdateOutcome;
@@ -42,7 +42,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     private final Coordinator coordinator;
     private final PutRequest request;
     private final Target self;
-    private final QuorumTerms terms;
+    private final QuorumSpec terms;
     private final boolean mayForward;
     private final List<NodeId> hinted = new ArrayList<>(0);
     private Round round;
@@ -62,7 +62,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
             Coordinator coordinator,
             PutRequest request,
             Target self,
-            QuorumTerms terms,
+            QuorumSpec terms,
             boolean mayForward,
             Consumer<WriteOutcome> listener) {
         super(
@@ -142,14 +142,14 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         isLast = lastWriteWins;
         NodeId primary = self.standsInFor();
         Slot slot = primary == null ? new Slot.Own(key()) : new Slot.Hint(primary, key());
-        List<Step> steps = new ArrayList<>(1 + hinted.size());
-        steps.add(new Step(slot, write, this));
+        List<CommitStep> steps = new ArrayList<>(1 + hinted.size());
+        steps.add(new CommitStep(slot, write, this));
         tracer().asked(self, "store");
         for (NodeId target : hinted) {
             if (!target.equals(primary)) {
                 tracer().noted(target, "hint");
                 Slot beside = new Slot.Hint(target, key());
-                steps.add(new Step(beside, new KeepWritten(request.value()), _ -> {}));
+                steps.add(new CommitStep(beside, new StoreWriteAsHint(request.value()), _ -> {}));
             }
         }
         shard().engine().update(steps);

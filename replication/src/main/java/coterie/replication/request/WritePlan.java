@@ -1,7 +1,7 @@
 package coterie.replication.request;
 
 import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.api.QuorumTerms;
+import coterie.replication.api.QuorumSpec;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -22,7 +22,7 @@ final class WritePlan {
      *
      * @param self this node as a primary, or the primary for which it stands in
      */
-    static Round of(ShardContext shard, Key key, QuorumTerms terms, Target self) {
+    static Round of(ShardContext shard, Key key, QuorumSpec terms, Target self) {
         Round plan = Round.of(shard.rings().writeLists(key, terms.copies()), terms);
         Target own = plan.primaries().contains(self.node()) ? Target.primary(self.node()) : self;
         plan = plan.with(own, ReplicaState.PENDING);

@@ -1,8 +1,8 @@
 package coterie.replication.rollback;
 
-import coterie.replication.message.Position;
-import coterie.replication.message.Remember;
-import coterie.replication.message.Remembered;
+import coterie.replication.message.PositionReport;
+import coterie.replication.message.WitnessReply;
+import coterie.replication.message.WitnessRequest;
 import coterie.replication.shard.Backoff;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.StateStore;
@@ -22,8 +22,8 @@ import java.util.function.Supplier;
  * other members so that they can do the same.
  *
  * <p>A restored directory would reuse dots and break its Paxos promises. So each run of a node
- * ({@link Life}) has a random name, and the node reports that name and its storage position to
- * other members before it acknowledges a write. A starting node queries all members. If one
+ * ({@link ProcessRun}) has a random name, and the node reports that name and its storage position
+ * to other members before it acknowledges a write. A starting node queries all members. If one
  * remembers more than the directory contains, the node counts as having lost its disk. (Matetic et
  * al., "ROTE", USENIX Security 2017, protect enclaves in the same way.)
  *
@@ -60,16 +60,16 @@ public final class RollbackGuard implements Witnesses {
     private final Supplier<Epoch> epoch;
     private final long life;
     private final long identity;
-    private final Lives found;
+    private final RunHistory found;
     private final long startedNanos;
     private final Set<NodeId> gone = new TreeSet<>();
     private final Set<NodeId> heard = new TreeSet<>();
     private final Set<NodeId> takingPositions = new TreeSet<>();
     private final Set<NodeId> informed = new TreeSet<>();
     private final Set<NodeId> toAnswer = new TreeSet<>();
-    private final Map<NodeId, Life> unsavedPositions = new TreeMap<>();
-    private final List<Life> unseen = new ArrayList<>();
-    private Lives lives;
+    private final Map<NodeId, ProcessRun> unsavedPositions = new TreeMap<>();
+    private final List<ProcessRun> unseen = new ArrayList<>();
+    private RunHistory lives;
     private long marks;
     private long savedMarks;
     private long markedPosition;
@@ -89,7 +89,10 @@ public final class RollbackGuard implements Witnesses {
      * @param epoch of the ring that this node uses; called from any thread
      */
     public RollbackGuard(
-            Memory memory, Environment environment, RollbackPort port, Supplier<Epoch> epoch) {
+            RollbackInputs memory,
+            Environment environment,
+            RollbackPort port,
+            Supplier<Epoch> epoch) {
         this.environment = environment;
         this.port = port;
         this.store = memory.store();
@@ -152,8 +155,8 @@ public final class RollbackGuard implements Witnesses {
     }
 
     @Override
-    public Position position() {
-        return new Position(epoch.get(), life, port.position(), order);
+    public PositionReport position() {
+        return new PositionReport(epoch.get(), life, port.position(), order);
     }
 
     /** The member can be told something; perhaps again, since it may have lost its disk. */
@@ -195,20 +198,21 @@ public final class RollbackGuard implements Witnesses {
     /** Asks what it remembers; then, once that has been acted on, to remember this life. */
     private void ask(NodeId member) {
         if (!heard.contains(member)) {
-            environment.send(member, new Remember(epoch.get(), 0, 0, 0, 0));
+            environment.send(member, new WitnessRequest(epoch.get(), 0, 0, 0, 0));
         } else if (isBegun && !isForgetting) {
             environment.send(
-                    member, new Remember(epoch.get(), life, savedMarks, port.position(), order));
+                    member,
+                    new WitnessRequest(epoch.get(), life, savedMarks, port.position(), order));
         }
     }
 
     /** A member says what it remembers of this node. */
-    public void received(NodeId from, Remembered answer) {
-        if (answer.position() != Remembered.NO_POSITIONS) {
+    public void received(NodeId from, WitnessReply answer) {
+        if (answer.position() != WitnessReply.NO_POSITIONS) {
             takingPositions.add(from);
         }
-        Life remembered =
-                new Life(
+        ProcessRun remembered =
+                new ProcessRun(
                         answer.life(),
                         answer.marks(),
                         Math.max(0, answer.position()),
@@ -275,17 +279,17 @@ public final class RollbackGuard implements Witnesses {
      * served from memory, so that a full disk here keeps no other node from starting. New
      * information is acknowledged once it is on disk.
      */
-    public void received(NodeId from, Remember request) {
-        if (request.life() == Life.NONE.name()) {
+    public void received(NodeId from, WitnessRequest request) {
+        if (request.life() == ProcessRun.NONE.name()) {
             answer(from);
             return;
         }
-        Lives before = lives;
+        RunHistory before = lives;
         takePositions();
         lives =
                 lives.with(
                         from,
-                        new Life(
+                        new ProcessRun(
                                 request.life(),
                                 request.marks(),
                                 request.position(),
@@ -299,11 +303,11 @@ public final class RollbackGuard implements Witnesses {
     }
 
     /** A member reports its position. That happens with most writes, so saves are batched. */
-    public void received(NodeId from, Position report) {
+    public void received(NodeId from, PositionReport report) {
         if (unsavedPositions.isEmpty()) {
             environment.after(POSITION_SAVE_NANOS, this::savePositions);
         }
-        Life reported = new Life(report.life(), 0, report.position(), report.order());
+        ProcessRun reported = new ProcessRun(report.life(), 0, report.position(), report.order());
         unsavedPositions.merge(
                 from,
                 reported,
@@ -325,11 +329,11 @@ public final class RollbackGuard implements Witnesses {
     }
 
     private void answer(NodeId member) {
-        Life reported = unsavedPositions.get(member);
-        Life last = (reported == null ? lives : lives.with(member, reported)).of(member);
+        ProcessRun reported = unsavedPositions.get(member);
+        ProcessRun last = (reported == null ? lives : lives.with(member, reported)).of(member);
         environment.send(
                 member,
-                new Remembered(
+                new WitnessReply(
                         epoch.get(), last.name(), last.marks(), last.position(), last.order()));
     }
 
@@ -355,7 +359,7 @@ public final class RollbackGuard implements Witnesses {
         }
         isSaving = true;
         takePositions();
-        lives = lives.with(new Life(life, marks, Life.OPEN, order));
+        lives = lives.with(new ProcessRun(life, marks, ProcessRun.OPEN, order));
         if (hasForgotten && !isForgetting) {
             unseen.forEach(dealtWith -> lives = lives.with(dealtWith));
             unseen.clear();

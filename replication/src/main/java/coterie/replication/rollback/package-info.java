@@ -4,8 +4,8 @@
  *
  * <p>The directory itself cannot show this, so the other members store the node's latest run. Start
  * with {@link coterie.replication.rollback.RollbackGuard}, then {@link
- * coterie.replication.rollback.Lives}. The package is single-threaded, and runs on the mailbox of a
- * node's first shard.
+ * coterie.replication.rollback.RunHistory}. The package is single-threaded, and runs on the mailbox
+ * of a node's first shard.
  */
 @NullMarked
 package coterie.replication.rollback;

@@ -1,8 +1,8 @@
 package coterie.replication.shard;
 
 import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.message.Reply;
-import coterie.replication.message.Request;
+import coterie.replication.message.PeerReply;
+import coterie.replication.message.PeerRequest;
 import coterie.ring.NodeId;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
@@ -30,8 +30,8 @@ public final class Call extends Operation<Runnable> {
     }
 
     /** Sends the request. Exactly one of the listeners is called. */
-    public <R extends Reply> void send(
-            LongFunction<? extends Request<R>> request,
+    public <R extends PeerReply> void send(
+            LongFunction<? extends PeerRequest<R>> request,
             Consumer<R> onReply,
             Consumer<NoReply> onFailure) {
         this.onFailure = onFailure;

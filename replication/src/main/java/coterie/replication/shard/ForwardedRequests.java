@@ -1,6 +1,6 @@
 package coterie.replication.shard;
 
-import coterie.replication.message.Reply;
+import coterie.replication.message.PeerReply;
 import coterie.ring.NodeId;
 import java.util.function.Consumer;
 
@@ -32,7 +32,7 @@ public final class ForwardedRequests {
      * served then would make a second sibling.
      */
     public void once(
-            NodeId from, long id, Consumer<Consumer<Reply>> write, Consumer<Reply> answer) {
+            NodeId from, long id, Consumer<Consumer<PeerReply>> write, Consumer<PeerReply> answer) {
         long now = environment.nanos();
         forgetOld(now);
         long seen = recent.find(from, id);
@@ -44,7 +44,7 @@ public final class ForwardedRequests {
             });
             return;
         }
-        Reply first = recent.reply(seen);
+        PeerReply first = recent.reply(seen);
         if (first == null) {
             events.happened(Event.FORWARD_JOINED);
         } else {

@@ -1,7 +1,7 @@
 package coterie.replication.shard;
 
 import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.message.Reply;
+import coterie.replication.message.PeerReply;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,4 +9,4 @@ import org.jspecify.annotations.Nullable;
  *
  * @param rejection null if the peer did not reject it, in which case it may have taken effect
  */
-public record NoReply(ReplicaState state, Reply.@Nullable Refused rejection) {}
+public record NoReply(ReplicaState state, PeerReply.@Nullable Refused rejection) {}

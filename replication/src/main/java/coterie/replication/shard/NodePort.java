@@ -11,7 +11,7 @@ public interface NodePort {
 
     NodeId self();
 
-    HeldRecords heldRecords(int shard);
+    RecordMemoryUsage heldRecords(int shard);
 
     /** Whether the node holds the member for alive. */
     boolean isReachable(NodeId member);

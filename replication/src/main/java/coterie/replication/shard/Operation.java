@@ -1,9 +1,9 @@
 package coterie.replication.shard;
 
 import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.api.Trace;
-import coterie.replication.message.Reply;
-import coterie.replication.message.Request;
+import coterie.replication.api.RequestTrace;
+import coterie.replication.message.PeerReply;
+import coterie.replication.message.PeerRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import java.util.ArrayList;
@@ -47,7 +47,10 @@ public abstract class Operation<T> {
     }
 
     protected Operation(
-            ShardContext shard, long timeoutNanos, @Nullable Trace trace, Consumer<T> listener) {
+            ShardContext shard,
+            long timeoutNanos,
+            @Nullable RequestTrace trace,
+            Consumer<T> listener) {
         this.listener = listener;
         this.shard = shard;
         this.tracer = Tracer.of(shard, trace);
@@ -91,7 +94,7 @@ public abstract class Operation<T> {
 
     /** Counts a record of this size as held until the end, in the place of a smaller one. */
     protected final void hold(long bytes) {
-        if (!ended && bytes > heldBytes && bytes >= HeldRecords.MIN_COUNTED_BYTES) {
+        if (!ended && bytes > heldBytes && bytes >= RecordMemoryUsage.MIN_COUNTED_BYTES) {
             shard.heldRecords().add(bytes - heldBytes);
             heldBytes = bytes;
         }
@@ -111,7 +114,7 @@ public abstract class Operation<T> {
 
     /** Whether the node has room for one more record of this size. */
     protected final boolean mayHold(long bytes) {
-        return bytes < HeldRecords.MIN_COUNTED_BYTES || !shard.heldRecords().areTooMany();
+        return bytes < RecordMemoryUsage.MIN_COUNTED_BYTES || !shard.heldRecords().areTooMany();
     }
 
     protected final boolean hasRoomToLinger() {
@@ -140,8 +143,10 @@ public abstract class Operation<T> {
      * Puts a request to a peer, unless there is no connection to it or the operation has ended;
      * false then.
      */
-    protected final <R extends Reply> boolean ask(
-            NodeId peer, LongFunction<? extends Request<R>> query, Calls.Asker<R> asker) {
+    protected final <R extends PeerReply> boolean ask(
+            NodeId peer,
+            LongFunction<? extends PeerRequest<R>> query,
+            PendingCalls.Asker<R> asker) {
         if (ended || !shard.canSendTo(peer)) {
             return false;
         }
@@ -162,20 +167,20 @@ public abstract class Operation<T> {
     }
 
     /** Sends a request. A failure to send is reported before this returns. */
-    protected final <R extends Reply> void call(
+    protected final <R extends PeerReply> void call(
             NodeId peer,
-            LongFunction<? extends Request<R>> request,
+            LongFunction<? extends PeerRequest<R>> request,
             Consumer<R> onReply,
             Consumer<NoReply> onFailure) {
-        Calls.Asker<R> asker =
-                new Calls.Asker<>() {
+        PendingCalls.Asker<R> asker =
+                new PendingCalls.Asker<>() {
                     @Override
                     public void answered(NodeId from, R reply) {
                         onReply.accept(reply);
                     }
 
                     @Override
-                    public void rejected(NodeId from, Reply.Refused rejected) {
+                    public void rejected(NodeId from, PeerReply.Refused rejected) {
                         onFailure.accept(new NoReply(rejected.reason().state(), rejected));
                     }
 
@@ -193,7 +198,7 @@ public abstract class Operation<T> {
     protected final void probe(NodeId peer, Key key, Consumer<Boolean> isUp) {
         call(
                 peer,
-                id -> new Request.Probe(id, shard.epoch(), shard.rings().partitionOf(key)),
+                id -> new PeerRequest.Probe(id, shard.epoch(), shard.rings().partitionOf(key)),
                 _ -> isUp.accept(true),
                 failure -> isUp.accept(failure.rejection() != null));
     }

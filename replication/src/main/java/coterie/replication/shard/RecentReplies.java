@@ -1,7 +1,7 @@
 package coterie.replication.shard;
 
 import coterie.replication.message.MessageCodec;
-import coterie.replication.message.Reply;
+import coterie.replication.message.PeerReply;
 import coterie.ring.NodeId;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
@@ -104,7 +104,7 @@ final class RecentReplies {
     }
 
     /** Keeps a request's reply, unless the request was forgotten meanwhile. */
-    void answered(long number, Reply reply) {
+    void answered(long number, PeerReply reply) {
         if (number >= oldest) {
             encoded.clear();
             MessageCodec.encode(reply, encoded);
@@ -113,13 +113,13 @@ final class RecentReplies {
     }
 
     /** The reply to a request that was just found, or null where it is still to come. */
-    @Nullable Reply reply(long number) {
+    @Nullable PeerReply reply(long number) {
         byte[] bytes = ring.replies[ring.slot(number)];
         if (bytes == null) {
             return null;
         }
         try {
-            return (Reply)
+            return (PeerReply)
                     ((MessageCodec.Known) MessageCodec.decode(bytes, 0, bytes.length)).message();
         } catch (MalformedException e) {
             throw new IllegalStateException("bytes that this shard wrote itself", e);

@@ -1,16 +1,16 @@
 package coterie.replication.shard;
 
 import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.api.Trace;
-import coterie.replication.message.Reply;
-import coterie.replication.message.Request;
+import coterie.replication.api.RequestTrace;
+import coterie.replication.message.PeerReply;
+import coterie.replication.message.PeerRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
-import coterie.storage.KeepHint;
 import coterie.storage.Merge;
 import coterie.storage.SharedRecord;
 import coterie.storage.Slot;
+import coterie.storage.StoreHint;
 import coterie.storage.UpdateListener;
 import coterie.storage.UpdateOutcome;
 import java.util.function.Consumer;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * acknowledgements.
  */
 public abstract class ReplicationOperation<T> extends Operation<T>
-        implements Calls.Asker<Reply.Stored> {
+        implements PendingCalls.Asker<PeerReply.Stored> {
 
     private final Key key;
 
@@ -34,7 +34,7 @@ public abstract class ReplicationOperation<T> extends Operation<T>
             ShardContext shard,
             Key key,
             long timeoutNanos,
-            @Nullable Trace trace,
+            @Nullable RequestTrace trace,
             Consumer<T> listener) {
         super(shard, timeoutNanos, trace, listener);
         this.key = key;
@@ -65,13 +65,13 @@ public abstract class ReplicationOperation<T> extends Operation<T>
         if (hintFor == null) {
             shard().engine().update(key, new Merge(record, false), new Here());
         } else {
-            KeepHint hint = new KeepHint(record, true);
+            StoreHint hint = new StoreHint(record, true);
             shard().engine().update(new Slot.Hint(hintFor, key), hint, new Here());
         }
     }
 
-    private Request.Replicate replicateRequest(long id, Target to, SharedRecord record) {
-        return new Request.Replicate(
+    private PeerRequest.Replicate replicateRequest(long id, Target to, SharedRecord record) {
+        return new PeerRequest.Replicate(
                 id, shard().epoch(), key, record, to.standsInFor(), remainingMillis());
     }
 
@@ -87,18 +87,18 @@ public abstract class ReplicationOperation<T> extends Operation<T>
                 return;
             }
             boolean isHeld = outcome instanceof UpdateOutcome.Durable;
-            heard(shard().self(), isHeld ? ReplicaState.OK : Reply.Reason.of(outcome).state());
+            heard(shard().self(), isHeld ? ReplicaState.OK : PeerReply.Reason.of(outcome).state());
         }
     }
 
     @Override
-    public final void answered(NodeId from, Reply.Stored reply) {
+    public final void answered(NodeId from, PeerReply.Stored reply) {
         heard(from, ReplicaState.OK);
     }
 
     /** Where it was rejected for a ring that is still to come, {@link #ringChanged} sees to it. */
     @Override
-    public final void rejected(NodeId from, Reply.Refused rejected) {
+    public final void rejected(NodeId from, PeerReply.Refused rejected) {
         if (!shard().isToCome(from, rejected)) {
             failed(from, rejected.reason().state());
         }

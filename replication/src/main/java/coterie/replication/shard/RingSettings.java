@@ -1,6 +1,6 @@
 package coterie.replication.shard;
 
-import coterie.replication.agreed.AgreedLease;
+import coterie.replication.agreed.LeaseMetadata;
 
 /**
  * The configuration of ring leases and of the metadata log's voters.
@@ -11,5 +11,6 @@ import coterie.replication.agreed.AgreedLease;
 public record RingSettings(long leaseNanos, int voters) {
 
     /** A lease of 10 seconds, and 5 voters. */
-    public static final RingSettings DEFAULT = new RingSettings(AgreedLease.DEFAULT.heldNanos(), 5);
+    public static final RingSettings DEFAULT =
+            new RingSettings(LeaseMetadata.DEFAULT.heldNanos(), 5);
 }

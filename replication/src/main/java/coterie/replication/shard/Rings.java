@@ -1,6 +1,6 @@
 package coterie.replication.shard;
 
-import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.api.BucketProperties;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
@@ -13,10 +13,10 @@ import java.util.List;
 /** One shard's copy of the active rings and the rest of the cluster metadata. */
 public final class Rings {
 
-    private AgreedState agreed;
+    private ClusterMetadata agreed;
     private Topology topology;
 
-    public Rings(AgreedState agreed) {
+    public Rings(ClusterMetadata agreed) {
         this.agreed = agreed;
         this.topology = agreed.membership().topology();
     }
@@ -27,7 +27,7 @@ public final class Rings {
      * @param next no older than what it went by
      * @return whether it is another epoch's
      */
-    public boolean adopt(AgreedState next) {
+    public boolean adopt(ClusterMetadata next) {
         boolean isNewEpoch = !next.membership().epoch().equals(epoch());
         agreed = next;
         if (isNewEpoch) {
@@ -36,7 +36,7 @@ public final class Rings {
         return isNewEpoch;
     }
 
-    public AgreedState agreed() {
+    public ClusterMetadata agreed() {
         return agreed;
     }
 

@@ -3,7 +3,7 @@ package coterie.replication.shard;
 import coterie.replication.api.Failure;
 import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.StrongRequest;
-import coterie.replication.message.Reply;
+import coterie.replication.message.PeerReply;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.storage.StorageEngine;
@@ -28,13 +28,13 @@ public final class ShardContext {
     private final NodeSettings settings;
     private final ShardParts parts;
     private final Rings rings;
-    private final Holders holders;
+    private final ReplicaPlacement holders;
     private final Latencies latencies = new Latencies();
-    private final Calls calls;
-    private final UnderWay inProgress = new UnderWay();
-    private final HeldRecords heldRecords;
+    private final PendingCalls calls;
+    private final ActiveOperations inProgress = new ActiveOperations();
+    private final RecordMemoryUsage heldRecords;
     private final PositionReports positions;
-    private final InFlight inFlight;
+    private final RequestLimiter inFlight;
     private final WatchedClock clock;
     private final BackgroundBudget budget;
     private final Set<NodeId> disconnected = new TreeSet<>();
@@ -55,13 +55,13 @@ public final class ShardContext {
         this.settings = settings;
         this.parts = parts;
         this.rings = rings;
-        this.holders = new Holders(node.self(), rings);
-        this.calls = new Calls(parts.environment(), latencies, number);
+        this.holders = new ReplicaPlacement(node.self(), rings);
+        this.calls = new PendingCalls(parts.environment(), latencies, number);
         this.budget = budget;
         this.clock = new WatchedClock(parts.environment()::nanos, parts.environment()::wallMillis);
         this.heldRecords = node.heldRecords(number);
         this.positions = new PositionReports(node, parts);
-        this.inFlight = new InFlight(parts, settings, budget, heldRecords, positions);
+        this.inFlight = new RequestLimiter(parts, settings, budget, heldRecords, positions);
     }
 
     public NodeId self() {
@@ -72,7 +72,7 @@ public final class ShardContext {
         return clock;
     }
 
-    public HeldRecords heldRecords() {
+    public RecordMemoryUsage heldRecords() {
         return heldRecords;
     }
 
@@ -99,12 +99,12 @@ public final class ShardContext {
     }
 
     /** Who holds copies, and who is to. */
-    public Holders holders() {
+    public ReplicaPlacement holders() {
         return holders;
     }
 
     /** The requests to other nodes that are not answered yet. */
-    public Calls calls() {
+    public PendingCalls calls() {
         return calls;
     }
 
@@ -113,12 +113,12 @@ public final class ShardContext {
     }
 
     /** The operations that have not ended. */
-    public UnderWay inProgress() {
+    public ActiveOperations inProgress() {
         return inProgress;
     }
 
     /** The clients' requests that are not answered yet. */
-    public InFlight inFlight() {
+    public RequestLimiter inFlight() {
         return inFlight;
     }
 
@@ -130,7 +130,7 @@ public final class ShardContext {
         parts.events().happened(event);
     }
 
-    public void reply(NodeId to, Reply reply) {
+    public void reply(NodeId to, PeerReply reply) {
         positions.beforeReplyTo(to);
         environment().send(to, reply);
     }
@@ -239,9 +239,9 @@ public final class ShardContext {
      * Whether a node has rejected a request since it goes by a ring that is still to come here. The
      * ring is fetched then, and {@link Operation#ringChanged} follows.
      */
-    public boolean isToCome(NodeId from, Reply.Refused rejected) {
+    public boolean isToCome(NodeId from, PeerReply.Refused rejected) {
         boolean isToCome =
-                rejected.reason() == Reply.Reason.OTHER_EPOCH
+                rejected.reason() == PeerReply.Reason.OTHER_EPOCH
                         && rejected.epoch().compareTo(epoch()) > 0;
         if (isToCome) {
             fetchRing(from);

@@ -1,8 +1,8 @@
 package coterie.replication.shard;
 
 import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.api.Trace;
-import coterie.replication.message.Reply;
+import coterie.replication.api.RequestTrace;
+import coterie.replication.message.PeerReply;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
 import java.util.List;
@@ -13,7 +13,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes one operation's steps to a {@link Trace}. It does nothing if the request is not traced.
+ * Writes one operation's steps to a {@link RequestTrace}. It does nothing if the request is not
+ * traced.
  */
 public interface Tracer {
 
@@ -27,25 +28,30 @@ public interface Tracer {
     default void noted(NodeId node, String what) {}
 
     /** The node that was handed the request has taken these steps. */
-    default void explained(NodeId node, List<Trace.Step> steps) {}
+    default void explained(NodeId node, List<RequestTrace.Step> steps) {}
 
-    static Tracer of(ShardContext shard, @Nullable Trace trace) {
+    static Tracer of(ShardContext shard, @Nullable RequestTrace trace) {
         return trace == null ? NONE : new Writing(shard, trace, new TreeMap<>());
     }
 
     /** Has a forwarded request's trace sent back ahead of its outcome. */
     static <T> Consumer<T> sendingBack(
-            ShardContext shard, @Nullable Trace trace, NodeId to, long id, Consumer<T> answer) {
+            ShardContext shard,
+            @Nullable RequestTrace trace,
+            NodeId to,
+            long id,
+            Consumer<T> answer) {
         return trace == null
                 ? answer
                 : outcome -> {
-                    shard.reply(to, new Reply.Explained(id, shard.epoch(), trace.steps()));
+                    shard.reply(to, new PeerReply.TraceSteps(id, shard.epoch(), trace.steps()));
                     answer.accept(outcome);
                 };
     }
 
     /** The tracer of a traced request. It keeps the index of each node's open step. */
-    record Writing(ShardContext shard, Trace trace, Map<NodeId, Integer> open) implements Tracer {
+    record Writing(ShardContext shard, RequestTrace trace, Map<NodeId, Integer> open)
+            implements Tracer {
 
         @Override
         public void asked(Target target, String what) {
@@ -56,7 +62,7 @@ public interface Tracer {
                             shard.self(),
                             target.node(),
                             words,
-                            Trace.PENDING,
+                            RequestTrace.PENDING,
                             shard.environment().nanos()));
         }
 
@@ -77,7 +83,7 @@ public interface Tracer {
         }
 
         @Override
-        public void explained(NodeId node, List<Trace.Step> steps) {
+        public void explained(NodeId node, List<RequestTrace.Step> steps) {
             Integer step = open.get(node);
             if (step != null) {
                 trace.addBelow(step, steps);

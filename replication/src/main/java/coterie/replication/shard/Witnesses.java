@@ -1,6 +1,6 @@
 package coterie.replication.shard;
 
-import coterie.replication.message.Position;
+import coterie.replication.message.PositionReport;
 import coterie.ring.NodeId;
 import java.util.List;
 
@@ -14,5 +14,5 @@ public interface Witnesses {
     List<NodeId> witnesses();
 
     /** This node's current position. */
-    Position position();
+    PositionReport position();
 }

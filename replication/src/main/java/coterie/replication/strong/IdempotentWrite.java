@@ -4,13 +4,13 @@ import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.register.Ballot;
 import coterie.replication.register.Condition;
-import coterie.replication.register.Outcome;
 import coterie.replication.register.Proposal;
 import coterie.replication.register.Receipts;
+import coterie.replication.register.RegisterOperation;
+import coterie.replication.register.RegisterResult;
+import coterie.replication.register.RegisterState;
 import coterie.replication.register.RequestId;
-import coterie.replication.register.State;
 import coterie.replication.register.Version;
-import coterie.replication.register.Wish;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -80,40 +80,42 @@ final class IdempotentWrite {
     }
 
     private void propose(Ballot checked) {
-        Wish write =
-                new Wish.Write(
+        RegisterOperation write =
+                new RegisterOperation.Write(
                         proposers.nextVersion(),
                         change.condition(),
                         change.content(),
                         request.fence(),
-                        new Wish.Once(id, checked));
+                        new RegisterOperation.Once(id, checked));
         proposers.propose(request.key(), write, remainingNanos(), this::judged);
     }
 
-    private void judged(Outcome outcome, Map<NodeId, ReplicaState> states) {
-        mayHaveBegun |= outcome instanceof Outcome.Unknown;
-        if (outcome instanceof Outcome.AskArchive(Receipts seen) && remainingNanos() > 0) {
+    private void judged(RegisterResult outcome, Map<NodeId, ReplicaState> states) {
+        mayHaveBegun |= outcome instanceof RegisterResult.Unknown;
+        if (outcome instanceof RegisterResult.AskArchive(Receipts seen) && remainingNanos() > 0) {
             archive.move(request.key(), seen);
             shard.environment()
                     .after(
                             seen.areFull() ? Math.min(PAUSE_NANOS, remainingNanos()) : 0,
                             () -> askArchive(seen));
-        } else if (outcome instanceof Outcome.Unknown && remainingNanos() > 0) {
+        } else if (outcome instanceof RegisterResult.Unknown && remainingNanos() > 0) {
             shard.environment().after(0, this::start);
         } else {
             boolean isOpen =
-                    outcome instanceof Outcome.NotDone || outcome instanceof Outcome.AskArchive;
-            listener.ended(isOpen && mayHaveBegun ? Outcome.Unknown.UNKNOWN : outcome, states);
+                    outcome instanceof RegisterResult.NotDone
+                            || outcome instanceof RegisterResult.AskArchive;
+            listener.ended(
+                    isOpen && mayHaveBegun ? RegisterResult.Unknown.UNKNOWN : outcome, states);
         }
     }
 
     private void askArchive(Receipts seen) {
         Key place = archive.placeOf(request.key(), id);
-        Wish read = new Wish.Read(null);
+        RegisterOperation read = new RegisterOperation.Read(null);
         KeyProposer.Listener found =
                 (outcome, states) -> {
-                    Outcome first =
-                            outcome instanceof Outcome.Found(State state)
+                    RegisterResult first =
+                            outcome instanceof RegisterResult.Found(RegisterState state)
                                     ? state.receipts().answerTo(id)
                                     : outcome;
                     if (first == null) {

@@ -1,18 +1,18 @@
 package coterie.replication.strong;
 
 import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.api.Trace;
+import coterie.replication.api.RequestTrace;
 import coterie.replication.message.RegisterReply;
 import coterie.replication.message.RegisterRequest;
-import coterie.replication.register.Answer;
+import coterie.replication.register.AcceptorReply;
+import coterie.replication.register.AcceptorRequest;
+import coterie.replication.register.AcceptorSet;
 import coterie.replication.register.Ballot;
-import coterie.replication.register.Electorate;
-import coterie.replication.register.Outcome;
 import coterie.replication.register.Proposal;
 import coterie.replication.register.Proposer;
-import coterie.replication.register.Question;
-import coterie.replication.register.State;
-import coterie.replication.register.Wish;
+import coterie.replication.register.RegisterOperation;
+import coterie.replication.register.RegisterResult;
+import coterie.replication.register.RegisterState;
 import coterie.replication.shard.Backoff;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.Event;
@@ -37,7 +37,7 @@ final class KeyProposer implements Proposer.Port {
 
     private final ShardContext shard;
     private final StrongReplica replica;
-    private final Ballots ballots;
+    private final BallotGenerator ballots;
     private final Key key;
     private final Owner owner;
     private final Proposer proposer = new Proposer(this);
@@ -53,7 +53,7 @@ final class KeyProposer implements Proposer.Port {
         void waits(Key key, boolean isSo);
 
         /** What follows the key's rounds now, or null. */
-        @Nullable Trace traceOf(Key key);
+        @Nullable RequestTrace traceOf(Key key);
 
         /** All proposals are answered; the next proposer of the key may go on from this. */
         void idle(Key key, Proposer.@Nullable Chosen chosen);
@@ -68,10 +68,15 @@ final class KeyProposer implements Proposer.Port {
          *
          * @param states of the replicas in the last round
          */
-        void ended(Outcome outcome, Map<NodeId, ReplicaState> states);
+        void ended(RegisterResult outcome, Map<NodeId, ReplicaState> states);
     }
 
-    KeyProposer(ShardContext shard, StrongReplica replica, Ballots ballots, Key key, Owner owner) {
+    KeyProposer(
+            ShardContext shard,
+            StrongReplica replica,
+            BallotGenerator ballots,
+            Key key,
+            Owner owner) {
         this.shard = shard;
         this.replica = replica;
         this.ballots = ballots;
@@ -83,7 +88,7 @@ final class KeyProposer implements Proposer.Port {
         proposer.resume(chosen);
     }
 
-    void propose(Wish wish, long timeoutNanos, Listener listener) {
+    void propose(RegisterOperation wish, long timeoutNanos, Listener listener) {
         unanswered++;
         waitNanos = Math.max(waitNanos, timeoutNanos / TIMEOUT_SHARE);
         Environment.Timer[] deadline = new Environment.Timer[1];
@@ -107,8 +112,8 @@ final class KeyProposer implements Proposer.Port {
     }
 
     @Override
-    public Electorate electorate() {
-        return StrongKeySpace.electorate(shard, key);
+    public AcceptorSet electorate() {
+        return StrongPlacement.electorate(shard, key);
     }
 
     @Override
@@ -117,10 +122,12 @@ final class KeyProposer implements Proposer.Port {
     }
 
     @Override
-    public void ask(Question request) {
+    public void ask(AcceptorRequest request) {
         shard.happened(
-                request instanceof Question.Accept ? Event.STRONG_ROUND : Event.STRONG_PREPARE);
-        Poll poll = new Answers(request).poll;
+                request instanceof AcceptorRequest.Accept
+                        ? Event.STRONG_ROUND
+                        : Event.STRONG_PREPARE);
+        AcceptorPoll poll = new Answers(request).poll;
         states = poll.states();
         poll.ask(electorate().members(), _ -> request);
     }
@@ -139,38 +146,46 @@ final class KeyProposer implements Proposer.Port {
     }
 
     @Override
-    public void recall(Consumer<@Nullable State> listener) {
+    public void recall(Consumer<@Nullable RegisterState> listener) {
         replica.answer(
-                new RegisterRequest.Ask(0, shard.epoch(), key, Question.Read.READ, 0),
+                new RegisterRequest.Ask(0, shard.epoch(), key, AcceptorRequest.Read.READ, 0),
                 reply ->
                         listener.accept(
-                                reply instanceof RegisterReply.Said(_, _, Answer.Known known, _)
+                                reply
+                                                instanceof
+                                                RegisterReply.AcceptorResponse(
+                                                        _,
+                                                        _,
+                                                        AcceptorReply.Known known,
+                                                        _)
                                         ? known.state()
                                         : null));
     }
 
     /** Receives the replicas' responses to one request. */
-    private final class Answers implements Poll.Listener {
+    private final class Answers implements AcceptorPoll.Listener {
 
-        private final Question request;
-        private final Poll poll;
+        private final AcceptorRequest request;
+        private final AcceptorPoll poll;
         private final long askedNanos = shard.environment().nanos();
 
-        Answers(Question request) {
+        Answers(AcceptorRequest request) {
             this.request = request;
-            this.poll = new Poll(shard, replica, key, waitNanos, owner.traceOf(key), this);
+            this.poll = new AcceptorPoll(shard, replica, key, waitNanos, owner.traceOf(key), this);
         }
 
         @Override
-        public void said(NodeId from, Answer answer) {
-            if (answer instanceof Answer.Refused(Ballot promised)) {
+        public void said(NodeId from, AcceptorReply answer) {
+            if (answer instanceof AcceptorReply.Refused(Ballot promised)) {
                 shard.happened(Event.STRONG_BALLOT_REFUSED);
                 ballots.met(promised);
                 // The others get as long again, but one that stands still is not waited for.
                 beginAgainAfter(shard.environment().nanos() - askedNanos);
             } else if (proposer.isAsking(request)) {
                 proposer.answered(from, request, answer);
-                if (attempts > 0 && answer instanceof Answer.Voted && !proposer.isAsking(request)) {
+                if (attempts > 0
+                        && answer instanceof AcceptorReply.Voted
+                        && !proposer.isAsking(request)) {
                     attempts = 0;
                     owner.waits(key, false);
                 }
@@ -198,7 +213,7 @@ final class KeyProposer implements Proposer.Port {
             if (!proposer.isAsking(request)) {
                 return;
             }
-            if (StrongKeySpace.areFull(shard, key, states)) {
+            if (StrongPlacement.areFull(shard, key, states)) {
                 proposer.giveUp();
             } else {
                 attempts++;

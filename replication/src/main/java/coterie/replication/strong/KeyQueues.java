@@ -5,7 +5,7 @@ import coterie.replication.api.RegisterOutcome.Seen;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.shard.Environment;
-import coterie.replication.transaction.Cleanup;
+import coterie.replication.transaction.TransactionCleanup;
 import coterie.ring.Key;
 import java.util.HashMap;
 import java.util.Map;
@@ -30,14 +30,14 @@ final class KeyQueues {
     private static final int LAST_SHARE = 10;
 
     private final Environment environment;
-    private final Cleanup cleanup;
+    private final TransactionCleanup cleanup;
     private final BiConsumer<StrongRequest, Consumer<RegisterOutcome>> proposer;
     private final Map<Key, Queue> queues = new HashMap<>();
     private long arrivals;
 
     KeyQueues(
             Environment environment,
-            Cleanup cleanup,
+            TransactionCleanup cleanup,
             BiConsumer<StrongRequest, Consumer<RegisterOutcome>> proposer) {
         this.environment = environment;
         this.cleanup = cleanup;

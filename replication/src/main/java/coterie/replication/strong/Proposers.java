@@ -3,13 +3,13 @@ package coterie.replication.strong;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import coterie.replication.api.RegisterOutcome;
+import coterie.replication.api.RequestTrace;
 import coterie.replication.api.StrongRequest;
-import coterie.replication.api.Trace;
 import coterie.replication.register.Proposal;
 import coterie.replication.register.Proposer;
 import coterie.replication.register.RegisterCodec;
+import coterie.replication.register.RegisterOperation;
 import coterie.replication.register.Version;
-import coterie.replication.register.Wish;
 import coterie.replication.shard.Latencies;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
@@ -44,10 +44,10 @@ final class Proposers implements KeyProposer.Owner {
 
     private final ShardContext shard;
     private final StrongReplica replica;
-    private final Ballots ballots;
+    private final BallotGenerator ballots;
     private final Map<Key, KeyProposer> busy = new HashMap<>();
     private final Set<Key> waiting = new HashSet<>();
-    private final Map<Key, Trace> traces = new HashMap<>();
+    private final Map<Key, RequestTrace> traces = new HashMap<>();
     private final Output encoded = new Output();
     private volatile int waitingKeys;
 
@@ -63,7 +63,7 @@ final class Proposers implements KeyProposer.Owner {
     Proposers(ShardContext shard, StrongReplica replica) {
         this.shard = shard;
         this.replica = replica;
-        this.ballots = new Ballots(shard.environment().random());
+        this.ballots = new BallotGenerator(shard.environment().random());
     }
 
     Version nextVersion() {
@@ -71,7 +71,8 @@ final class Proposers implements KeyProposer.Owner {
     }
 
     /** Has the wish carried out in a round of this node's. */
-    void propose(Key key, Wish wish, long timeoutNanos, KeyProposer.Listener listener) {
+    void propose(
+            Key key, RegisterOperation wish, long timeoutNanos, KeyProposer.Listener listener) {
         busy.computeIfAbsent(key, this::resumed).propose(wish, timeoutNanos, listener);
     }
 
@@ -80,7 +81,7 @@ final class Proposers implements KeyProposer.Owner {
             Key key,
             Proposal proposal,
             long timeoutNanos,
-            @Nullable Trace trace,
+            @Nullable RequestTrace trace,
             ObjLongConsumer<Version> ages,
             Runnable unsettled) {
         new StrongRead(
@@ -100,7 +101,7 @@ final class Proposers implements KeyProposer.Owner {
      * the first has them.
      */
     Consumer<RegisterOutcome> traced(StrongRequest request, Consumer<RegisterOutcome> listener) {
-        Trace trace = request.trace();
+        RequestTrace trace = request.trace();
         if (trace == null || traces.putIfAbsent(request.key(), trace) != null) {
             return listener;
         }
@@ -111,7 +112,7 @@ final class Proposers implements KeyProposer.Owner {
     }
 
     @Override
-    public @Nullable Trace traceOf(Key key) {
+    public @Nullable RequestTrace traceOf(Key key) {
         return traces.get(key);
     }
 

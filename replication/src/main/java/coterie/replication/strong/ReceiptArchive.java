@@ -1,10 +1,10 @@
 package coterie.replication.strong;
 
 import coterie.replication.register.Ballot;
-import coterie.replication.register.Outcome;
 import coterie.replication.register.Receipts;
+import coterie.replication.register.RegisterOperation;
+import coterie.replication.register.RegisterResult;
 import coterie.replication.register.RequestId;
-import coterie.replication.register.Wish;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
@@ -81,8 +81,8 @@ final class ReceiptArchive {
     private void rewrite(Key key, UnaryOperator<Receipts> change, Consumer<Boolean> done) {
         proposers.propose(
                 key,
-                new Wish.Rewrite(change),
+                new RegisterOperation.Rewrite(change),
                 Proposers.BACKGROUND_NANOS,
-                (outcome, _) -> done.accept(outcome instanceof Outcome.Written));
+                (outcome, _) -> done.accept(outcome instanceof RegisterResult.Written));
     }
 }

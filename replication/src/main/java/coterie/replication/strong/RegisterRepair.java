@@ -1,15 +1,15 @@
 package coterie.replication.strong;
 
 import coterie.replication.register.Acceptor;
-import coterie.replication.register.Answer;
+import coterie.replication.register.AcceptorReply;
+import coterie.replication.register.AcceptorRequest;
+import coterie.replication.register.AcceptorSet;
 import coterie.replication.register.Ballot;
-import coterie.replication.register.Electorate;
-import coterie.replication.register.Question;
-import coterie.replication.register.State;
-import coterie.replication.register.Wish;
+import coterie.replication.register.RegisterOperation;
+import coterie.replication.register.RegisterState;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
-import coterie.replication.transaction.Cleanup;
+import coterie.replication.transaction.TransactionCleanup;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.storage.CellListener;
@@ -42,11 +42,14 @@ final class RegisterRepair {
     private final ShardContext shard;
     private final StrongReplica replica;
     private final Proposers proposers;
-    private final Cleanup cleanup;
+    private final TransactionCleanup cleanup;
     private final Set<Key> inProgress = new HashSet<>();
 
     RegisterRepair(
-            ShardContext shard, StrongReplica replica, Proposers proposers, Cleanup cleanup) {
+            ShardContext shard,
+            StrongReplica replica,
+            Proposers proposers,
+            TransactionCleanup cleanup) {
         this.cleanup = cleanup;
         this.shard = shard;
         this.replica = replica;
@@ -71,22 +74,27 @@ final class RegisterRepair {
     void repair(Key key, Consumer<Boolean> done) {
         ask(
                 key,
-                Question.Read.OUTLINE,
+                AcceptorRequest.Read.OUTLINE,
                 known -> {
-                    Ballot newest = newest(known).map(Answer.Known::ballot).orElse(Ballot.NONE);
+                    Ballot newest =
+                            newest(known).map(AcceptorReply.Known::ballot).orElse(Ballot.NONE);
                     judge(key, newest, known, 0, done);
                 });
     }
 
     private void judge(
-            Key key, Ballot newest, List<Answer.Known> known, int rounds, Consumer<Boolean> done) {
+            Key key,
+            Ballot newest,
+            List<AcceptorReply.Known> known,
+            int rounds,
+            Consumer<Boolean> done) {
         boolean isIntact =
                 !known.isEmpty()
                         && known.stream()
                                 .allMatch(one -> one.voted() && !newest.isAbove(one.ballot()));
         boolean isPossible =
-                known.stream().filter(Answer.Known::whole).count()
-                        >= StrongKeySpace.electorate(shard, key).majority();
+                known.stream().filter(AcceptorReply.Known::whole).count()
+                        >= StrongPlacement.electorate(shard, key).majority();
         if (isIntact && rounds > 0) {
             shard.happened(Event.STRONG_KEY_REPAIRED);
         }
@@ -98,11 +106,11 @@ final class RegisterRepair {
                 () ->
                         ask(
                                 key,
-                                Question.Read.OUTLINE,
+                                AcceptorRequest.Read.OUTLINE,
                                 now -> judge(key, newest, now, rounds + 1, done));
         proposers.propose(
                 key,
-                new Wish.Rewrite(UnaryOperator.identity()),
+                new RegisterOperation.Rewrite(UnaryOperator.identity()),
                 Proposers.BACKGROUND_NANOS,
                 (_, _) -> shard.environment().after(VOTE_NANOS, lookAgain));
     }
@@ -112,23 +120,23 @@ final class RegisterRepair {
      * operator has accepted the loss.
      */
     void salvage(Key key, Consumer<Boolean> done) {
-        Acceptors acceptors = Acceptors.now(shard);
-        Electorate electorate = StrongKeySpace.electorate(shard, key);
+        CellAcceptors acceptors = CellAcceptors.now(shard);
+        AcceptorSet electorate = StrongPlacement.electorate(shard, key);
         ask(
                 key,
-                Question.Read.READ,
+                AcceptorRequest.Read.READ,
                 known -> {
-                    long whole = known.stream().filter(Answer.Known::whole).count();
+                    long whole = known.stream().filter(AcceptorReply.Known::whole).count();
                     if (known.size() < electorate.members().size()
                             || whole >= electorate.majority()) {
                         repair(key, done);
                         return;
                     }
-                    Answer.Known newest = newest(known).orElseThrow();
+                    AcceptorReply.Known newest = newest(known).orElseThrow();
                     Function<Acceptor, Optional<Boolean>> step =
                             acceptor -> {
                                 acceptor.salvage(
-                                        new Question.Copy(newest.ballot(), newest.state()));
+                                        new AcceptorRequest.Copy(newest.ballot(), newest.state()));
                                 return Optional.of(true);
                             };
                     shard.engine()
@@ -143,12 +151,12 @@ final class RegisterRepair {
                 });
     }
 
-    private static Optional<Answer.Known> newest(List<Answer.Known> known) {
-        return known.stream().max(Comparator.comparing(Answer.Known::ballot));
+    private static Optional<AcceptorReply.Known> newest(List<AcceptorReply.Known> known) {
+        return known.stream().max(Comparator.comparing(AcceptorReply.Known::ballot));
     }
 
-    private void ask(Key key, Question request, Consumer<List<Answer.Known>> heard) {
-        Poll.all(
+    private void ask(Key key, AcceptorRequest request, Consumer<List<AcceptorReply.Known>> heard) {
+        AcceptorPoll.all(
                 shard,
                 replica,
                 key,
@@ -156,26 +164,31 @@ final class RegisterRepair {
                 answers ->
                         heard.accept(
                                 answers.stream()
-                                        .filter(Answer.Known.class::isInstance)
-                                        .map(Answer.Known.class::cast)
+                                        .filter(AcceptorReply.Known.class::isInstance)
+                                        .map(AcceptorReply.Known.class::cast)
                                         .toList()));
     }
 
     /** Removes a tombstone for which all replicas of a settled ring have voted in this ballot. */
     void collect(Key key, Ballot ballot, Runnable done) {
         Epoch epoch = shard.epoch();
-        int all = StrongKeySpace.electorate(shard, key).members().size();
-        Poll.all(
+        int all = StrongPlacement.electorate(shard, key).members().size();
+        AcceptorPoll.all(
                 shard,
                 replica,
                 key,
-                new Question.Hold(ballot),
+                new AcceptorRequest.Hold(ballot),
                 answers -> {
-                    if (Collections.frequency(answers, new Answer.Holds(true)) == all
+                    if (Collections.frequency(answers, new AcceptorReply.Holds(true)) == all
                             && epoch.equals(shard.epoch())
-                            && StrongKeySpace.isSettled(shard)) {
+                            && StrongPlacement.isSettled(shard)) {
                         shard.happened(Event.STRONG_TOMBSTONE_COLLECTED);
-                        Poll.all(shard, replica, key, new Question.Drop(ballot), _ -> done.run());
+                        AcceptorPoll.all(
+                                shard,
+                                replica,
+                                key,
+                                new AcceptorRequest.Drop(ballot),
+                                _ -> done.run());
                     } else {
                         done.run();
                     }
@@ -183,7 +196,7 @@ final class RegisterRepair {
     }
 
     /** Removes what a transaction has left in the register. */
-    void cleanUp(Key key, State state, Runnable done) {
+    void cleanUp(Key key, RegisterState state, Runnable done) {
         cleanup.sweep(key, state, done);
     }
 }

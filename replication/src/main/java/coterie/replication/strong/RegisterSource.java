@@ -1,14 +1,14 @@
 package coterie.replication.strong;
 
+import coterie.replication.message.PeerReply;
+import coterie.replication.message.PeerReply.Reason;
 import coterie.replication.message.RegisterReply;
 import coterie.replication.message.RegisterReply.Registers.Held;
 import coterie.replication.message.RegisterRequest;
-import coterie.replication.message.Reply;
-import coterie.replication.message.Reply.Reason;
+import coterie.replication.register.AcceptorRequest;
 import coterie.replication.register.Ballot;
 import coterie.replication.register.PartitionState;
 import coterie.replication.register.PartitionState.Part;
-import coterie.replication.register.Question;
 import coterie.replication.register.Register;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
@@ -23,11 +23,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Serves other replicas' requests to fetch or compare a partition's registers, page by page. */
-record RegisterSource(ShardContext shard, StrongPartitions partitions, Upkeep upkeep) {
+record RegisterSource(ShardContext shard, StrongPartitions partitions, MaintenanceListener upkeep) {
 
     /** Sends its registers to one who has to learn, if they are all there is to know. */
-    void fetch(RegisterRequest.Fetch request, Consumer<Reply> listener) {
-        Reply rejection = rejection(request, request.partition(), request.salvages());
+    void fetch(RegisterRequest.Fetch request, Consumer<PeerReply> listener) {
+        PeerReply rejection = rejection(request, request.partition(), request.salvages());
         if (rejection != null) {
             listener.accept(rejection);
             return;
@@ -42,9 +42,9 @@ record RegisterSource(ShardContext shard, StrongPartitions partitions, Upkeep up
         shard.engine().scan(scan, page -> listener.accept(reply(request, state, page)));
     }
 
-    private @Nullable Reply rejection(
+    private @Nullable PeerReply rejection(
             RegisterRequest<?> request, PartitionId partition, boolean salvages) {
-        Reply rejection = StrongReplica.rejection(shard, request);
+        PeerReply rejection = StrongReplica.rejection(shard, request);
         if (rejection != null) {
             return rejection;
         }
@@ -55,22 +55,22 @@ record RegisterSource(ShardContext shard, StrongPartitions partitions, Upkeep up
         return state.whole() || salvages ? null : rejected(request, Reason.STORAGE_FAILED);
     }
 
-    private Reply rejected(RegisterRequest<?> request, Reason reason) {
-        return new Reply.Refused(request.id(), shard.epoch(), reason);
+    private PeerReply rejected(RegisterRequest<?> request, Reason reason) {
+        return new PeerReply.Refused(request.id(), shard.epoch(), reason);
     }
 
-    private Reply reply(
+    private PeerReply reply(
             RegisterRequest.Fetch request,
             PartitionState state,
             @Nullable Page<CellScan.Entry, Key> page) {
-        Reply rejection = rejection(request, request.partition(), request.salvages());
+        PeerReply rejection = rejection(request, request.partition(), request.salvages());
         if (rejection != null || page == null) {
             return rejection != null ? rejection : rejected(request, Reason.OVERLOADED);
         }
         List<Held> registers = new ArrayList<>();
         boolean isDamaged = false;
         for (CellScan.Entry entry : page.entries()) {
-            KeyCell cell = KeyCell.ifIntact(entry.cell(), state);
+            RegisterCell cell = RegisterCell.ifIntact(entry.cell(), state);
             if (cell == null) {
                 isDamaged = true;
                 upkeep.repair(entry.key());
@@ -80,7 +80,7 @@ record RegisterSource(ShardContext shard, StrongPartitions partitions, Upkeep up
                 registers.add(
                         new Held(
                                 entry.key(),
-                                new Question.Copy(register.ballot(), register.state())));
+                                new AcceptorRequest.Copy(register.ballot(), register.state())));
             }
         }
         return isDamaged && !request.salvages()
@@ -90,8 +90,8 @@ record RegisterSource(ShardContext shard, StrongPartitions partitions, Upkeep up
     }
 
     /** Says of which keys it holds less than the sender. */
-    void compare(RegisterRequest.Compare request, Consumer<Reply> listener) {
-        Reply rejection = rejection(request, request.partition(), false);
+    void compare(RegisterRequest.Compare request, Consumer<PeerReply> listener) {
+        PeerReply rejection = rejection(request, request.partition(), false);
         if (rejection != null || request.ballots().isEmpty()) {
             listener.accept(rejection != null ? rejection : rejected(request, Reason.MISDIRECTED));
             return;
@@ -104,7 +104,7 @@ record RegisterSource(ShardContext shard, StrongPartitions partitions, Upkeep up
                     .readCells(
                             told.getKey(),
                             (_, ofKey) -> {
-                                KeyCell cell = KeyCell.of(ofKey);
+                                RegisterCell cell = RegisterCell.of(ofKey);
                                 if (cell == null
                                         || !cell.isOf(state)
                                         || told.getValue().isAbove(cell.register().ballot())) {

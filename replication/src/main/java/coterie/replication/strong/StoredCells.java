@@ -12,13 +12,13 @@ public final class StoredCells {
 
     /** What a partition's own cell says, or null if the replica has never taken part in it. */
     public static @Nullable PartitionState partition(byte[] content) {
-        OwnCell own = OwnCell.of(new Cell.Holds(content));
+        PartitionCell own = PartitionCell.of(new Cell.Holds(content));
         return own == null ? null : own.state();
     }
 
     /** The register in a key's cell, or null if it is left from an earlier time as a replica. */
     public static @Nullable Register register(byte[] content, PartitionState partition) {
-        KeyCell cell = KeyCell.of(new Cell.Holds(content));
+        RegisterCell cell = RegisterCell.of(new Cell.Holds(content));
         return cell != null && cell.isOf(partition) && partition.part() != PartitionState.Part.NONE
                 ? cell.register()
                 : null;

@@ -2,22 +2,22 @@ package coterie.replication.strong;
 
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.RegisterOutcome;
+import coterie.replication.api.RequestTrace;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
-import coterie.replication.api.Trace;
 import coterie.replication.lock.LockName;
+import coterie.replication.message.PeerReply;
 import coterie.replication.message.RegisterReply;
 import coterie.replication.message.RegisterRequest;
-import coterie.replication.message.Reply;
-import coterie.replication.register.Outcome;
 import coterie.replication.register.Proposal;
+import coterie.replication.register.RegisterOperation;
+import coterie.replication.register.RegisterResult;
 import coterie.replication.register.Version;
-import coterie.replication.register.Wish;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ForwardedRequests;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.shard.Tracer;
-import coterie.replication.transaction.Cleanup;
+import coterie.replication.transaction.TransactionCleanup;
 import coterie.ring.NodeId;
 import java.util.Deque;
 import java.util.HashMap;
@@ -38,12 +38,12 @@ final class StrongCoordinator {
 
     private final ShardContext shard;
     private final Proposers proposers;
-    private final Cleanup cleanup;
+    private final TransactionCleanup cleanup;
     private final ReceiptArchive archive;
     private final ForwardedRequests forwarded;
     private final KeyQueues queues;
 
-    StrongCoordinator(ShardContext shard, Proposers proposers, Cleanup cleanup) {
+    StrongCoordinator(ShardContext shard, Proposers proposers, TransactionCleanup cleanup) {
         this.cleanup = cleanup;
         this.shard = shard;
         this.proposers = proposers;
@@ -98,7 +98,7 @@ final class StrongCoordinator {
         long deadline = shard.environment().nanos() + request.timeoutNanos();
         Proposal proposal =
                 new Proposal(
-                        new Wish.Read(request.fence()),
+                        new RegisterOperation.Read(request.fence()),
                         outcome -> listener.accept(told(request, outcome, Map.of())));
         proposers.look(
                 request.key(),
@@ -113,16 +113,16 @@ final class StrongCoordinator {
     }
 
     private void propose(StrongRequest request, Consumer<RegisterOutcome> listener) {
-        Deque<NodeId> candidates = HandOver.candidates(shard, request.key());
+        Deque<NodeId> candidates = StrongForwardOperation.candidates(shard, request.key());
         if (shard.self().equals(candidates.peek())) {
             queues.propose(request, listener);
         } else {
-            new HandOver(shard, request, candidates, listener).start();
+            new StrongForwardOperation(shard, request, candidates, listener).start();
         }
     }
 
     /** Proposes what another node was asked. A read may be answered twice, a change may not. */
-    void handedOver(NodeId from, RegisterRequest.Propose request, Consumer<Reply> answer) {
+    void handedOver(NodeId from, RegisterRequest.Propose request, Consumer<PeerReply> answer) {
         if (request.action() == null || request.action() instanceof StrongRequest.Inspect) {
             take(from, request, answer);
         } else {
@@ -130,22 +130,26 @@ final class StrongCoordinator {
         }
     }
 
-    private void take(NodeId from, RegisterRequest.Propose request, Consumer<Reply> answer) {
+    private void take(NodeId from, RegisterRequest.Propose request, Consumer<PeerReply> answer) {
         if (!request.epoch().equals(shard.epoch())) {
-            answer.accept(new Reply.Refused(request.id(), shard.epoch(), Reply.Reason.OTHER_EPOCH));
+            answer.accept(
+                    new PeerReply.Refused(
+                            request.id(), shard.epoch(), PeerReply.Reason.OTHER_EPOCH));
             return;
         }
         if (!shard.rings().agreed().strong().areAgreed()) {
-            answer.accept(new Reply.Refused(request.id(), shard.epoch(), Reply.Reason.NOT_READY));
+            answer.accept(
+                    new PeerReply.Refused(request.id(), shard.epoch(), PeerReply.Reason.NOT_READY));
             return;
         }
         Consumer<RegisterOutcome> asker =
                 outcome ->
                         answer.accept(
-                                new RegisterReply.Settled(request.id(), shard.epoch(), outcome));
+                                new RegisterReply.ProposeReply(
+                                        request.id(), shard.epoch(), outcome));
         if (shard.inFlight().admit(asker)) {
             long timeoutNanos = request.timeoutMillis() * 1_000_000L;
-            Trace trace = request.isTraced() ? new Trace() : null;
+            RequestTrace trace = request.isTraced() ? new RequestTrace() : null;
             queues.propose(
                     new StrongRequest(
                             request.key(), request.action(), request.fence(), timeoutNanos, trace),
@@ -171,10 +175,10 @@ final class StrongCoordinator {
     }
 
     private RegisterOutcome told(
-            StrongRequest request, Outcome outcome, Map<NodeId, ReplicaState> states) {
+            StrongRequest request, RegisterResult outcome, Map<NodeId, ReplicaState> states) {
         return request.answer(
                 outcome,
                 shard.epoch(),
-                left -> StrongKeySpace.notMet(shard, request.key(), states, left));
+                left -> StrongPlacement.notMet(shard, request.key(), states, left));
     }
 }

@@ -1,22 +1,22 @@
 package coterie.replication.strong;
 
-import coterie.replication.api.Count;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Quorum;
-import coterie.replication.api.QuorumTerms;
+import coterie.replication.api.QuorumSpec;
+import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
+import coterie.replication.message.PeerReply;
+import coterie.replication.message.PeerReply.Reason;
+import coterie.replication.message.PeerRequest;
 import coterie.replication.message.RegisterReply.Listed;
 import coterie.replication.message.RegisterRequest;
 import coterie.replication.message.RegisterRequest.ListRegisters;
-import coterie.replication.message.Reply;
-import coterie.replication.message.Reply.Reason;
-import coterie.replication.message.Request;
 import coterie.replication.register.Ballot;
 import coterie.replication.register.PartitionState;
 import coterie.replication.register.PartitionState.Part;
 import coterie.replication.register.Register;
-import coterie.replication.request.KeySpace;
+import coterie.replication.request.ListingSource;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
@@ -44,22 +44,23 @@ import org.jspecify.annotations.Nullable;
  */
 record StrongListing(
         ShardContext shard,
-        Upkeep upkeep,
+        MaintenanceListener upkeep,
         BiConsumer<StrongRequest, Consumer<StrongOutcome>> reader)
-        implements KeySpace<Listed> {
+        implements ListingSource<Listed> {
 
     @Override
-    public QuorumTerms terms() {
-        return new QuorumTerms(StrongKeySpace.copies(shard), Count.Word.QUORUM, Quorum.Kind.STRICT);
+    public QuorumSpec terms() {
+        return new QuorumSpec(
+                StrongPlacement.copies(shard), ReplicaCount.Word.QUORUM, Quorum.Kind.STRICT);
     }
 
     @Override
     public List<PreferenceList> lists(PartitionId partition) {
-        return StrongKeySpace.lists(shard, partition);
+        return StrongPlacement.lists(shard, partition);
     }
 
     @Override
-    public Request<Listed> query(Request.ListKeys keys) {
+    public PeerRequest<Listed> query(PeerRequest.ListKeys keys) {
         return new ListRegisters(keys);
     }
 
@@ -78,9 +79,9 @@ record StrongListing(
     }
 
     /** Answers with {@link Listed}, or rejects. */
-    void answer(ListRegisters request, Consumer<Reply> listener) {
-        Request.ListKeys keys = request.keys();
-        Reply rejection = StrongReplica.rejection(shard, request);
+    void answer(ListRegisters request, Consumer<PeerReply> listener) {
+        PeerRequest.ListKeys keys = request.keys();
+        PeerReply rejection = StrongReplica.rejection(shard, request);
         if (rejection != null) {
             listener.accept(rejection);
         } else {
@@ -103,9 +104,11 @@ record StrongListing(
      * there.
      */
     private void answer(
-            ListRegisters request, CellListing.@Nullable Result cells, Consumer<Reply> listener) {
+            ListRegisters request,
+            CellListing.@Nullable Result cells,
+            Consumer<PeerReply> listener) {
         SortedMap<Integer, Key> held = new TreeMap<>();
-        Reply reply = reply(request, cells, held);
+        PeerReply reply = reply(request, cells, held);
         if (held.isEmpty() || !(reply instanceof Listed listed)) {
             listener.accept(reply);
             return;
@@ -135,12 +138,12 @@ record StrongListing(
                         }));
     }
 
-    private Reply rejected(ListRegisters request, Reason reason) {
-        return new Reply.Refused(request.id(), shard.epoch(), reason);
+    private PeerReply rejected(ListRegisters request, Reason reason) {
+        return new PeerReply.Refused(request.id(), shard.epoch(), reason);
     }
 
     /** Notes in {@code held} the places of the keys whose presence depends on an intent. */
-    private Reply reply(
+    private PeerReply reply(
             ListRegisters request, CellListing.@Nullable Result cells, Map<Integer, Key> held) {
         if (cells == null) {
             return rejected(request, Reason.OVERLOADED);
@@ -148,13 +151,13 @@ record StrongListing(
         if (!request.epoch().equals(shard.epoch())) {
             return rejected(request, Reason.OTHER_EPOCH);
         }
-        PartitionState partition = Acceptors.now(shard).partition(cells.own());
+        PartitionState partition = CellAcceptors.now(shard).partition(cells.own());
         if (partition == null || (partition.part() == Part.MEMBER && !partition.whole())) {
             return rejected(request, Reason.NOT_READY);
         }
         List<Listed.Entry> entries = new ArrayList<>(cells.page().entries().size());
         for (CellScan.Entry entry : cells.page().entries()) {
-            KeyCell cell = KeyCell.ifIntact(entry.cell(), partition);
+            RegisterCell cell = RegisterCell.ifIntact(entry.cell(), partition);
             if (cell == null) {
                 upkeep.repair(entry.key());
                 return rejected(request, Reason.STORAGE_FAILED);

@@ -1,7 +1,7 @@
 package coterie.replication.strong;
 
-import coterie.replication.agreed.Disk;
-import coterie.replication.agreed.StrongTerms;
+import coterie.replication.agreed.RegisteredDisk;
+import coterie.replication.agreed.StrongKeyMetadata;
 import coterie.replication.register.PartitionState;
 import coterie.replication.register.PartitionState.Part;
 import coterie.replication.shard.JobQueue;
@@ -51,10 +51,10 @@ final class StrongPartitions {
     private final Set<PartitionId> lost = new TreeSet<>();
 
     /** Cleared with each epoch and each disk, which also voids the disk updates in progress. */
-    private final JobQueue<Learning, Long> jobs;
+    private final JobQueue<RegisterCatchUp, Long> jobs;
 
     private @Nullable Epoch lastChanging;
-    private @Nullable Disk disk;
+    private @Nullable RegisteredDisk disk;
     private boolean hasTakenDisk;
     private volatile int left;
     private volatile int lostPartitions;
@@ -85,7 +85,7 @@ final class StrongPartitions {
         for (PartitionId partition : partitions) {
             takeDisk(
                     partition,
-                    CellUpdate.of(cells -> OwnCell.takeDisk(cells, id, isAnother)),
+                    CellUpdate.of(cells -> PartitionCell.takeDisk(cells, id, isAnother)),
                     taken -> {
                         ids.add(taken);
                         if (ids.size() == partitions.size()) {
@@ -137,7 +137,7 @@ final class StrongPartitions {
     /** The shard goes by another epoch; what it has learned holds only within one change. */
     void ringChanged() {
         Epoch before = lastChanging;
-        lastChanging = StrongKeySpace.isSettled(shard) ? null : shard.epoch();
+        lastChanging = StrongPlacement.isSettled(shard) ? null : shard.epoch();
         if (before == null || !before.next().equals(lastChanging)) {
             learned.clear();
         }
@@ -159,14 +159,14 @@ final class StrongPartitions {
         states.clear();
         toLearn.clear();
         lost.clear();
-        StrongTerms terms = shard.rings().agreed().strong();
+        StrongKeyMetadata terms = shard.rings().agreed().strong();
         if (terms.areInUse()) {
             partitions.stream()
                     .filter(one -> lists(one).getLast().contains(shard.self()))
                     .forEach(toLearn::add);
         }
         publish();
-        Disk agreed = terms.disks().get(shard.self());
+        RegisteredDisk agreed = terms.disks().get(shard.self());
         disk = agreed;
         if (agreed != null && hasTakenDisk) {
             partitions.forEach(partition -> comeTo(partition, agreed));
@@ -174,7 +174,7 @@ final class StrongPartitions {
     }
 
     private List<List<NodeId>> lists(PartitionId partition) {
-        return StrongKeySpace.electorate(shard, partition).lists();
+        return StrongPlacement.electorate(shard, partition).lists();
     }
 
     private Part part(PartitionId partition) {
@@ -184,10 +184,10 @@ final class StrongPartitions {
         return lists(partition).getLast().contains(shard.self()) ? Part.COMING : Part.NONE;
     }
 
-    private void comeTo(PartitionId partition, Disk agreed) {
+    private void comeTo(PartitionId partition, RegisteredDisk agreed) {
         long epoch = shard.epoch().value();
         Part part = part(partition);
-        Consumer<Optional<OwnCell>> durable =
+        Consumer<Optional<PartitionCell>> durable =
                 jobs.untilCleared(own ->
                         own.ifPresentOrElse(
                                 cell -> came(partition, cell, agreed), this::lostOwnCell));
@@ -195,8 +195,8 @@ final class StrongPartitions {
         shard.engine()
                 .change(
                         partition,
-                        CellUpdate.of(
-                                cells -> OwnCell.comeTo(cells, partition, epoch, part, agreed)),
+                        CellUpdate.of(cells ->
+                                PartitionCell.comeTo(cells, partition, epoch, part, agreed)),
                         CellListener.of(
                                 durable,
                                 () ->
@@ -206,7 +206,7 @@ final class StrongPartitions {
                                                         () -> again.accept(partition))));
     }
 
-    private void came(PartitionId partition, OwnCell own, Disk agreed) {
+    private void came(PartitionId partition, PartitionCell own, RegisteredDisk agreed) {
         PartitionState state = own.state();
         if (own.disk() != agreed.id() || state == null || state.epoch() != shard.epoch().value()) {
             return; // the cell is ahead of what this node has read of the log
@@ -216,7 +216,7 @@ final class StrongPartitions {
         boolean hasToLearn = !state.whole() || (isChanging && !learned.contains(partition));
         if (toLearn.contains(partition) && hasToLearn) {
             jobs.add(
-                    new Learning(
+                    new RegisterCatchUp(
                             shard,
                             partition,
                             state.whole(),
@@ -226,7 +226,7 @@ final class StrongPartitions {
         }
     }
 
-    private void stepped(Learning learning, long pauseNanos) {
+    private void stepped(RegisterCatchUp learning, long pauseNanos) {
         checkOwnCell(learning.partition());
         if (learning.isLost()
                 ? lost.add(learning.partition())

@@ -1,11 +1,11 @@
 package coterie.replication.strong;
 
-import coterie.replication.api.Trace;
-import coterie.replication.register.Answer;
-import coterie.replication.register.Electorate;
+import coterie.replication.api.RequestTrace;
+import coterie.replication.register.AcceptorReply;
+import coterie.replication.register.AcceptorRequest;
+import coterie.replication.register.AcceptorSet;
 import coterie.replication.register.Proposal;
-import coterie.replication.register.Question;
-import coterie.replication.register.Reading;
+import coterie.replication.register.QuorumRead;
 import coterie.replication.register.Version;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
@@ -19,12 +19,12 @@ import org.jspecify.annotations.Nullable;
  * and the others for their ballots. It queries the remaining replicas only if those disagree or are
  * slow.
  */
-final class StrongRead implements Poll.Listener {
+final class StrongRead implements AcceptorPoll.Listener {
 
     private final ShardContext shard;
-    private final Electorate electorate;
-    private final Reading reading;
-    private final Poll poll;
+    private final AcceptorSet electorate;
+    private final QuorumRead reading;
+    private final AcceptorPoll poll;
     private final Runnable unsettled;
     private ObjLongConsumer<Version> ages = (_, _) -> {};
     private List<NodeId> unasked = List.of();
@@ -39,13 +39,13 @@ final class StrongRead implements Poll.Listener {
             Key key,
             Proposal proposal,
             long timeoutNanos,
-            @Nullable Trace trace,
+            @Nullable RequestTrace trace,
             Runnable unsettled) {
         this.shard = shard;
-        this.electorate = StrongKeySpace.electorate(shard, key);
-        this.reading = new Reading(electorate, proposal);
+        this.electorate = StrongPlacement.electorate(shard, key);
+        this.reading = new QuorumRead(electorate, proposal);
         this.unsettled = unsettled;
-        this.poll = new Poll(shard, own, key, timeoutNanos, trace, this);
+        this.poll = new AcceptorPoll(shard, own, key, timeoutNanos, trace, this);
     }
 
     /**
@@ -68,7 +68,10 @@ final class StrongRead implements Poll.Listener {
         unasked = order.subList(first, order.size());
         poll.ask(
                 order.subList(0, first),
-                node -> node.equals(nearest) ? Question.Read.READ : Question.Read.OUTLINE);
+                node ->
+                        node.equals(nearest)
+                                ? AcceptorRequest.Read.READ
+                                : AcceptorRequest.Read.OUTLINE);
         poll.hedgeAfter(shard.latencies().hedgeAfterNanos(order.get(first - 1)));
     }
 
@@ -76,19 +79,19 @@ final class StrongRead implements Poll.Listener {
     public void askMore() {
         List<NodeId> others = unasked.stream().filter(shard::isInReach).toList();
         unasked = List.of();
-        poll.ask(others, _ -> Question.Read.READ);
+        poll.ask(others, _ -> AcceptorRequest.Read.READ);
     }
 
     @Override
-    public void said(NodeId from, Answer answer) {
-        Reading.Progress progress = Reading.Progress.OPEN;
-        if (answer instanceof Answer.Known known) {
+    public void said(NodeId from, AcceptorReply answer) {
+        QuorumRead.Progress progress = QuorumRead.Progress.OPEN;
+        if (answer instanceof AcceptorReply.Known known) {
             progress = reading.answered(from, known);
         }
-        if (progress != Reading.Progress.OPEN) {
+        if (progress != QuorumRead.Progress.OPEN) {
             poll.stop();
         }
-        if (progress == Reading.Progress.UNSETTLED) {
+        if (progress == QuorumRead.Progress.UNSETTLED) {
             over();
         }
     }

@@ -1,19 +1,19 @@
 package coterie.replication.strong;
 
 import coterie.replication.lock.LockName;
-import coterie.replication.lock.Sightings;
+import coterie.replication.lock.LockVersionTimes;
+import coterie.replication.message.PeerReply;
+import coterie.replication.message.PeerReply.Reason;
 import coterie.replication.message.RegisterReply;
 import coterie.replication.message.RegisterRequest;
-import coterie.replication.message.Reply;
-import coterie.replication.message.Reply.Reason;
 import coterie.replication.register.Acceptor;
-import coterie.replication.register.Answer;
+import coterie.replication.register.AcceptorReply;
+import coterie.replication.register.AcceptorRequest;
 import coterie.replication.register.PartitionState;
-import coterie.replication.register.Question;
-import coterie.replication.register.State;
+import coterie.replication.register.RegisterState;
 import coterie.replication.register.Version;
 import coterie.replication.shard.ShardContext;
-import coterie.replication.transaction.Cleanup;
+import coterie.replication.transaction.TransactionCleanup;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.storage.Cell;
@@ -35,27 +35,30 @@ import org.jspecify.annotations.Nullable;
 final class StrongReplica {
 
     private final ShardContext shard;
-    private final Upkeep upkeep;
-    private final Sightings locks = new Sightings();
+    private final MaintenanceListener upkeep;
+    private final LockVersionTimes locks = new LockVersionTimes();
 
-    StrongReplica(ShardContext shard, Upkeep upkeep) {
+    StrongReplica(ShardContext shard, MaintenanceListener upkeep) {
         this.shard = shard;
         this.upkeep = upkeep;
     }
 
-    /** Answers with {@link RegisterReply.Said}, or rejects; what was promised is durable then. */
-    void answer(RegisterRequest.Ask request, Consumer<Reply> listener) {
-        Reply rejection = rejection(shard, request);
+    /**
+     * Answers with {@link RegisterReply.AcceptorResponse}, or rejects; what was promised is durable
+     * then.
+     */
+    void answer(RegisterRequest.Ask request, Consumer<PeerReply> listener) {
+        PeerReply rejection = rejection(shard, request);
         if (rejection != null) {
             listener.accept(rejection);
-        } else if (request.request() instanceof Question.Read
-                || request.request() instanceof Question.Hold) {
+        } else if (request.request() instanceof AcceptorRequest.Read
+                || request.request() instanceof AcceptorRequest.Hold) {
             shard.engine()
                     .readCells(
                             request.key(),
                             (own, ofKey) ->
                                     listener.accept(reply(request, read(request, own, ofKey))));
-        } else if (request.request() instanceof Question.Prepare) {
+        } else if (request.request() instanceof AcceptorRequest.Prepare) {
             // A promise rewrites the whole cell, and without one nobody could delete on a full
             // disk.
             shard.engine()
@@ -67,7 +70,7 @@ final class StrongReplica {
                                             ofKey.sizeBytes(),
                                             !(ofKey instanceof Cell.Missing),
                                             listener));
-        } else if (request.request() instanceof Question.Accept accept
+        } else if (request.request() instanceof AcceptorRequest.Accept accept
                 && accept.state().valueBytes() > 0) {
             vote(request, accept.state().valueBytes(), listener);
         } else {
@@ -76,13 +79,13 @@ final class StrongReplica {
     }
 
     /** Ending a transaction may use a full disk's reserve, or its keys could not be deleted. */
-    private void vote(RegisterRequest.Ask request, int bytes, Consumer<Reply> listener) {
+    private void vote(RegisterRequest.Ask request, int bytes, Consumer<PeerReply> listener) {
         change(
                 request,
                 bytes,
                 false,
                 reply -> {
-                    if (reply instanceof Reply.Refused rejected
+                    if (reply instanceof PeerReply.Refused rejected
                             && rejected.reason() == Reason.FULL) {
                         voteFromReserve(request, bytes, reply, listener);
                     } else {
@@ -92,15 +95,18 @@ final class StrongReplica {
     }
 
     private void voteFromReserve(
-            RegisterRequest.Ask request, int bytes, Reply rejection, Consumer<Reply> listener) {
+            RegisterRequest.Ask request,
+            int bytes,
+            PeerReply rejection,
+            Consumer<PeerReply> listener) {
         shard.engine()
                 .readCells(
                         request.key(),
                         (_, ofKey) -> {
-                            KeyCell cell = KeyCell.of(ofKey);
-                            State held = cell == null ? null : cell.register().state();
+                            RegisterCell cell = RegisterCell.of(ofKey);
+                            RegisterState held = cell == null ? null : cell.register().state();
                             if (held != null
-                                    && Cleanup.isUnfinished(request.key(), held)
+                                    && TransactionCleanup.isUnfinished(request.key(), held)
                                     && bytes <= held.valueBytes()) {
                                 change(request, bytes, true, listener);
                             } else {
@@ -110,29 +116,30 @@ final class StrongReplica {
     }
 
     /** Null where the request may be served; a ring may come while the disk works, so ask twice. */
-    static @Nullable Reply rejection(ShardContext shard, RegisterRequest<?> request) {
+    static @Nullable PeerReply rejection(ShardContext shard, RegisterRequest<?> request) {
         if (!request.epoch().equals(shard.epoch())) {
-            return new Reply.Refused(request.id(), shard.epoch(), Reason.OTHER_EPOCH);
+            return new PeerReply.Refused(request.id(), shard.epoch(), Reason.OTHER_EPOCH);
         }
-        return StrongKeySpace.mayTakePart(shard)
+        return StrongPlacement.mayTakePart(shard)
                 ? null
-                : new Reply.Refused(request.id(), shard.epoch(), Reason.NOT_READY);
+                : new PeerReply.Refused(request.id(), shard.epoch(), Reason.NOT_READY);
     }
 
-    private Optional<Answer> read(RegisterRequest.Ask request, Cell own, Cell ofKey) {
-        Acceptors acceptors = Acceptors.now(shard);
+    private Optional<AcceptorReply> read(RegisterRequest.Ask request, Cell own, Cell ofKey) {
+        CellAcceptors acceptors = CellAcceptors.now(shard);
         PartitionState partition = acceptors.partition(own);
         if (partition == null) {
             return Optional.empty();
         }
-        Answer answer = acceptors.of(partition, ofKey).answer(request.request());
-        if (answer instanceof Answer.Holds(boolean isSo) && isSo) {
-            KeyCell tombstone = KeyCell.of(ofKey);
-            return Optional.of(new Answer.Holds(tombstone != null && tombstone.isOld(shard)));
+        AcceptorReply answer = acceptors.of(partition, ofKey).answer(request.request());
+        if (answer instanceof AcceptorReply.Holds(boolean isSo) && isSo) {
+            RegisterCell tombstone = RegisterCell.of(ofKey);
+            return Optional.of(
+                    new AcceptorReply.Holds(tombstone != null && tombstone.isOld(shard)));
         }
         // A repair asks for outlines alone, and so starts no further repair.
-        if (request.request() == Question.Read.READ
-                && answer instanceof Answer.Known known
+        if (request.request() == AcceptorRequest.Read.READ
+                && answer instanceof AcceptorReply.Known known
                 && !known.voted()
                 && partition.whole()) {
             upkeep.repair(request.key());
@@ -144,15 +151,15 @@ final class StrongReplica {
             RegisterRequest.Ask request,
             long bytes,
             boolean mayUseReserve,
-            Consumer<Reply> listener) {
-        Reply rejection = rejection(shard, request);
+            Consumer<PeerReply> listener) {
+        PeerReply rejection = rejection(shard, request);
         if (rejection != null) {
             listener.accept(rejection);
             return;
         }
         long deadline = shard.environment().nanos() + request.timeoutMillis() * 1_000_000L;
         PartitionId partition = shard.rings().partitionOf(request.key());
-        CellListener<Optional<Answer>> replying =
+        CellListener<Optional<AcceptorReply>> replying =
                 new CellListener<>() {
                     @Override
                     public boolean isStillWanted() {
@@ -160,7 +167,7 @@ final class StrongReplica {
                     }
 
                     @Override
-                    public void durable(Optional<Answer> answer) {
+                    public void durable(Optional<AcceptorReply> answer) {
                         upkeep.changed(partition);
                         listener.accept(reply(request, answer));
                     }
@@ -168,7 +175,8 @@ final class StrongReplica {
                     @Override
                     public void failed(UpdateOutcome outcome) {
                         listener.accept(
-                                new Reply.Refused(request.id(), shard.epoch(), Reason.of(outcome)));
+                                new PeerReply.Refused(
+                                        request.id(), shard.epoch(), Reason.of(outcome)));
                     }
                 };
         shard.engine()
@@ -183,10 +191,10 @@ final class StrongReplica {
      * A replica that is not whole promises nothing in a settled ring: the promise would count in no
      * quorum, and overwrite a register from which an operator may have to salvage the key.
      */
-    private Function<Cells, Optional<Answer>> update(Key key, Question query) {
-        Acceptors acceptors = Acceptors.now(shard);
-        boolean needsWhole = query instanceof Question.Prepare && acceptors.isSettled();
-        Function<Acceptor, Optional<Answer>> step =
+    private Function<Cells, Optional<AcceptorReply>> update(Key key, AcceptorRequest query) {
+        CellAcceptors acceptors = CellAcceptors.now(shard);
+        boolean needsWhole = query instanceof AcceptorRequest.Prepare && acceptors.isSettled();
+        Function<Acceptor, Optional<AcceptorReply>> step =
                 acceptor ->
                         needsWhole && acceptor.register() == null && !acceptor.partition().whole()
                                 ? Optional.empty()
@@ -194,27 +202,29 @@ final class StrongReplica {
         return cells -> acceptors.change(cells, key, step);
     }
 
-    private Reply reply(RegisterRequest.Ask request, Optional<Answer> answer) {
-        Reply rejection = rejection(shard, request);
+    private PeerReply reply(RegisterRequest.Ask request, Optional<AcceptorReply> answer) {
+        PeerReply rejection = rejection(shard, request);
         if (rejection != null) {
             return rejection;
         }
         if (answer.isEmpty()) {
             upkeep.checkOwnCell(shard.rings().partitionOf(request.key()));
-            return new Reply.Refused(request.id(), request.epoch(), Reason.NOT_READY);
+            return new PeerReply.Refused(request.id(), request.epoch(), Reason.NOT_READY);
         }
         long ageNanos = LockName.isLock(request.key()) ? ageOfLock(request, answer.get()) : 0;
-        return new RegisterReply.Said(request.id(), request.epoch(), answer.get(), ageNanos);
+        return new RegisterReply.AcceptorResponse(
+                request.id(), request.epoch(), answer.get(), ageNanos);
     }
 
     /**
      * Notes when this replica first held a lock's version, so that any node can expire the lock.
      */
-    private long ageOfLock(RegisterRequest.Ask request, Answer answer) {
+    private long ageOfLock(RegisterRequest.Ask request, AcceptorReply answer) {
         Version version =
                 switch (answer) {
-                    case Answer.Known known -> known.state().version();
-                    case Answer.Voted _ when request.request() instanceof Question.Accept accept ->
+                    case AcceptorReply.Known known -> known.state().version();
+                    case AcceptorReply.Voted _
+                            when request.request() instanceof AcceptorRequest.Accept accept ->
                             accept.state().version();
                     default -> null;
                 };

@@ -10,12 +10,12 @@ import coterie.replication.api.StrongRequest;
 import coterie.replication.api.StrongStatus;
 import coterie.replication.api.TransactionOutcome;
 import coterie.replication.api.TransactionRequest;
+import coterie.replication.message.PeerReply;
 import coterie.replication.message.RegisterRequest;
-import coterie.replication.message.Reply;
 import coterie.replication.request.ListOperation;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
-import coterie.replication.transaction.Site;
+import coterie.replication.transaction.TransactionEnvironment;
 import coterie.replication.transaction.Transactions;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -39,26 +39,27 @@ public final class StrongShard {
     private final StrongPartitions partitions;
     private final RegisterSource source;
     private final RegisterRepair repair;
-    private final Sweeps sweeps;
+    private final SweepScheduler sweeps;
 
     /**
      * @param all the partitions of the shard
      */
     public StrongShard(ShardContext shard, List<PartitionId> all) {
-        Upkeep upkeep = new OwnUpkeep();
+        MaintenanceListener upkeep = new OwnUpkeep();
         this.shard = shard;
         this.replica = new StrongReplica(shard, upkeep);
         this.proposers = new Proposers(shard, replica);
         this.transactions =
                 new Transactions(
-                        new Site(shard.environment(), shard::happened, shard::step),
+                        new TransactionEnvironment(
+                                shard.environment(), shard::happened, shard::step),
                         proposers::nextVersion);
         this.coordinator = new StrongCoordinator(shard, proposers, transactions.cleanup());
         this.listing = new StrongListing(shard, upkeep, this::carryOut);
         this.partitions = new StrongPartitions(shard, all, this::ready);
         this.source = new RegisterSource(shard, partitions, upkeep);
         this.repair = new RegisterRepair(shard, replica, proposers, transactions.cleanup());
-        this.sweeps = new Sweeps(shard, all, partitions, repair);
+        this.sweeps = new SweepScheduler(shard, all, partitions, repair);
     }
 
     /** Carries out a client's request to one key. */
@@ -141,7 +142,7 @@ public final class StrongShard {
 
     /** Serves another node's request. */
     public void serve(NodeId from, RegisterRequest<?> request) {
-        Consumer<Reply> answer = reply -> shard.reply(from, reply);
+        Consumer<PeerReply> answer = reply -> shard.reply(from, reply);
         switch (request) {
             case RegisterRequest.Ask ask -> replica.answer(ask, answer);
             case RegisterRequest.Propose propose -> coordinator.handedOver(from, propose, answer);
@@ -202,7 +203,7 @@ public final class StrongShard {
         sweeps.soon();
     }
 
-    private final class OwnUpkeep implements Upkeep {
+    private final class OwnUpkeep implements MaintenanceListener {
 
         @Override
         public void changed(PartitionId partition) {

@@ -2,16 +2,16 @@ package coterie.replication.strong;
 
 import coterie.replication.message.RegisterReply;
 import coterie.replication.message.RegisterRequest;
+import coterie.replication.register.AcceptorRequest;
 import coterie.replication.register.Ballot;
 import coterie.replication.register.PartitionState;
 import coterie.replication.register.PartitionState.Part;
-import coterie.replication.register.Question;
 import coterie.replication.register.Register;
 import coterie.replication.shard.Call;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.PageLoop;
 import coterie.replication.shard.ShardContext;
-import coterie.replication.transaction.Cleanup;
+import coterie.replication.transaction.TransactionCleanup;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -93,8 +93,8 @@ final class Sweep {
         List<Key> useless = new ArrayList<>();
         SortedMap<Key, Ballot> ballots = new TreeMap<>();
         for (CellScan.Entry entry : page.entries()) {
-            long _ = shard.budget().spend(KeyCell.OVERHEAD_BYTES + entry.cell().sizeBytes());
-            KeyCell cell = KeyCell.ifIntact(entry.cell(), state);
+            long _ = shard.budget().spend(RegisterCell.OVERHEAD_BYTES + entry.cell().sizeBytes());
+            RegisterCell cell = RegisterCell.ifIntact(entry.cell(), state);
             if (state.part() == Part.NONE || (cell != null && !cell.isOf(state))) {
                 useless.add(entry.key());
             } else if (cell == null) {
@@ -109,12 +109,13 @@ final class Sweep {
         done();
     }
 
-    private void judge(Key key, KeyCell cell, List<Key> useless, SortedMap<Key, Ballot> ballots) {
+    private void judge(
+            Key key, RegisterCell cell, List<Key> useless, SortedMap<Key, Ballot> ballots) {
         Register register = cell.register();
         boolean isTombstone = register.state().mayBeForgotten();
-        boolean isUnfinished = Cleanup.isUnfinished(key, register.state());
+        boolean isUnfinished = TransactionCleanup.isUnfinished(key, register.state());
         isClean &= !isTombstone && !isUnfinished;
-        if (isUnfinished && cell.ageMillis(shard) >= Cleanup.LEFT_MILLIS) {
+        if (isUnfinished && cell.ageMillis(shard) >= TransactionCleanup.LEFT_MILLIS) {
             tasks++;
             long _ = shard.budget().spendOnWrite(0);
             repair.cleanUp(key, register.state(), this::done);
@@ -155,7 +156,7 @@ final class Sweep {
     }
 
     private void compare(SortedMap<Key, Ballot> ballots) {
-        for (NodeId peer : StrongKeySpace.electorate(shard, partition).members()) {
+        for (NodeId peer : StrongPlacement.electorate(shard, partition).members()) {
             if (!ballots.isEmpty() && !peer.equals(shard.self())) {
                 tasks++;
                 new Call(shard, peer, Proposers.CALL_NANOS)
@@ -185,7 +186,7 @@ final class Sweep {
             return;
         }
         tasks++;
-        Acceptors acceptors = Acceptors.now(shard);
+        CellAcceptors acceptors = CellAcceptors.now(shard);
         Consumer<Boolean> removed =
                 isRemoved -> {
                     isClean &= isRemoved;
@@ -199,18 +200,18 @@ final class Sweep {
     }
 
     /** Judges each again inside the commit, since it may have been voted on after the scan. */
-    private static boolean remove(Acceptors acceptors, Cells cells, List<Key> keys) {
-        OwnCell own = OwnCell.of(cells.own());
+    private static boolean remove(CellAcceptors acceptors, Cells cells, List<Key> keys) {
+        PartitionCell own = PartitionCell.of(cells.own());
         PartitionState now = own == null ? null : own.state();
         if (now == null || now.epoch() != acceptors.epoch()) {
             return false;
         }
         for (Key key : keys) {
-            KeyCell cell = KeyCell.of(cells.get(key));
+            RegisterCell cell = RegisterCell.of(cells.get(key));
             if (now.part() == Part.NONE || (cell != null && !cell.isOf(now))) {
                 cells.remove(key);
             } else {
-                Question dropPromise = new Question.Drop(Ballot.NONE);
+                AcceptorRequest dropPromise = new AcceptorRequest.Drop(Ballot.NONE);
                 var _ = acceptors.change(cells, key, one -> Optional.of(one.answer(dropPromise)));
             }
         }

@@ -6,9 +6,10 @@
  * {@link coterie.replication.strong.StrongCoordinator} to {@link
  * coterie.replication.strong.StrongRead} or {@link coterie.replication.strong.KeyProposer}, and
  * from there to each {@link coterie.replication.strong.StrongReplica}. {@link
- * coterie.replication.strong.StrongPartitions} and {@link coterie.replication.strong.Learning}
- * follow ring changes, and {@link coterie.replication.strong.Sweep} repairs and purges. The package
- * is independent of ordinary keys.
+ * coterie.replication.strong.StrongPartitions} and {@link
+ * coterie.replication.strong.RegisterCatchUp} follow ring changes, and {@link
+ * coterie.replication.strong.Sweep} repairs and purges. The package is independent of ordinary
+ * keys.
  */
 @NullMarked
 package coterie.replication.strong;

@@ -5,7 +5,7 @@ import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.SnapshotOutcome;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.register.Ballot;
-import coterie.replication.register.State;
+import coterie.replication.register.RegisterState;
 import coterie.replication.register.Version;
 import coterie.replication.shard.Event;
 import coterie.ring.Epoch;
@@ -27,7 +27,7 @@ final class SnapshotRead {
 
     private static final int MAX_ROUNDS = 3;
 
-    private final Task task;
+    private final DeadlineScope task;
     private final Transactions transactions;
     private final List<Key> keys;
     private final Consumer<SnapshotOutcome> listener;
@@ -48,12 +48,12 @@ final class SnapshotRead {
     private record Blank(Ballot forgotten, Epoch epoch) implements Revision {}
 
     SnapshotRead(
-            Site site,
+            TransactionEnvironment site,
             Transactions transactions,
             List<Key> keys,
             long timeoutNanos,
             Consumer<SnapshotOutcome> listener) {
-        this.task = new Task(site, timeoutNanos, this::answer);
+        this.task = new DeadlineScope(site, timeoutNanos, this::answer);
         this.transactions = transactions;
         this.keys = keys;
         this.listener = listener;
@@ -89,22 +89,22 @@ final class SnapshotRead {
                 });
     }
 
-    private void readAll(Task within, Runnable done) {
+    private void readAll(DeadlineScope within, Runnable done) {
         dropValues();
-        Task.forEach(
+        DeadlineScope.forEach(
                 keys,
                 (key, over) -> {
                     if (rejection != null) {
                         over.run();
                     } else {
-                        new Intents(within).read(key, seen -> note(key, seen, over));
+                        new IntentResolver(within).read(key, seen -> note(key, seen, over));
                     }
                 },
                 done);
     }
 
     private void note(Key key, RegisterOutcome.Seen seen, Runnable over) {
-        State state = seen.state();
+        RegisterState state = seen.state();
         Version version = state.version();
         revisions.put(
                 key,

@@ -7,8 +7,8 @@ import coterie.replication.api.TransactionOutcome;
 import coterie.replication.api.TransactionRequest;
 import coterie.replication.message.StrongCodec;
 import coterie.replication.register.RegisterCodec;
+import coterie.replication.register.RegisterState;
 import coterie.replication.register.RequestId;
-import coterie.replication.register.State;
 import coterie.replication.register.Version;
 import coterie.ring.Key;
 import coterie.storage.codec.Input;
@@ -105,7 +105,7 @@ record TransactionRecord(long digest, Version attempt, Status status, List<Key> 
         }
         out.varint(keys.size());
         keys.forEach(key -> encode(out, key));
-        return new Content(keys.isEmpty() ? State.EXPIRING : "", out.toBytes());
+        return new Content(keys.isEmpty() ? RegisterState.EXPIRING : "", out.toBytes());
     }
 
     private static void encode(Output out, Key key) {
@@ -138,7 +138,7 @@ record TransactionRecord(long digest, Version attempt, Status status, List<Key> 
             case COMMITTED -> new Decided(new TransactionOutcome.Committed(attempt));
             case REFUSED -> {
                 Key key = decodeKey(in);
-                if (StrongCodec.decodeOutcome(in) instanceof StrongOutcome.Refusal why) {
+                if (StrongCodec.decodeOutcome(in) instanceof StrongOutcome.Rejection why) {
                     yield new Decided(new TransactionOutcome.Refused(key, why));
                 }
                 throw new MalformedException("a refusal without a reason");

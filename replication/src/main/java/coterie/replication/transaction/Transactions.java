@@ -29,18 +29,18 @@ public final class Transactions {
      */
     private static final long MAX_SNAPSHOT_BYTES = 2L * SnapshotOutcome.MAX_BYTES;
 
-    private final Site site;
+    private final TransactionEnvironment site;
     private final Supplier<Version> versions;
-    private final Cleanup cleanup;
+    private final TransactionCleanup cleanup;
     private long snapshotBytes;
 
     /**
      * @param versions gives none twice, and none that a write has
      */
-    public Transactions(Site site, Supplier<Version> versions) {
+    public Transactions(TransactionEnvironment site, Supplier<Version> versions) {
         this.site = site;
         this.versions = versions;
-        this.cleanup = new Cleanup(site);
+        this.cleanup = new TransactionCleanup(site);
     }
 
     /** The key under which the id's record stands. */
@@ -49,13 +49,13 @@ public final class Transactions {
     }
 
     /** What removes the leftovers of transactions. */
-    public Cleanup cleanup() {
+    public TransactionCleanup cleanup() {
         return cleanup;
     }
 
     /** Carries out a transaction, or tells the outcome that its id has. */
     public void transact(TransactionRequest request, Consumer<TransactionOutcome> listener) {
-        new Transaction(
+        new TransactionCoordinator(
                         site,
                         cleanup,
                         versions,
@@ -91,13 +91,13 @@ public final class Transactions {
     void hold(
             List<Key> keys,
             long timeoutNanos,
-            BiConsumer<Task, Runnable> whileHeld,
+            BiConsumer<DeadlineScope, Runnable> whileHeld,
             Consumer<TransactionOutcome> listener) {
         List<Part> parts =
                 keys.stream().map(key -> new Part(key, Condition.Always.ALWAYS, null)).toList();
         TransactionRequest request =
                 new TransactionRequest("snapshot " + versions.get(), parts, null, timeoutNanos);
-        new Transaction(site, cleanup, versions, request, whileHeld, listener).start();
+        new TransactionCoordinator(site, cleanup, versions, request, whileHeld, listener).start();
     }
 
     /**
@@ -105,14 +105,14 @@ public final class Transactions {
      * waits like a write, or a transaction with a lower token could commit behind it.
      */
     public void resume(StrongRequest request, Seen seen, Consumer<StrongOutcome> listener) {
-        Task task = new Task(site, request.timeoutNanos(), listener::accept);
+        DeadlineScope task = new DeadlineScope(site, request.timeoutNanos(), listener::accept);
         Consumer<StrongOutcome> answer =
                 outcome -> {
                     task.end();
                     listener.accept(outcome);
                 };
         if (request.isRead() && request.fence() == null) {
-            new Intents(task)
+            new IntentResolver(task)
                     .interpret(
                             request.key(),
                             seen,
@@ -123,13 +123,13 @@ public final class Transactions {
     }
 
     private static void proceed(
-            Task task,
+            DeadlineScope task,
             StrongRequest request,
             RegisterOutcome outcome,
             Consumer<StrongOutcome> answer) {
         Runnable again = () -> task.ask(request, next -> proceed(task, request, next, answer));
         switch (outcome) {
-            case Seen seen -> new Intents(task).remove(request.key(), seen.state(), again);
+            case Seen seen -> new IntentResolver(task).remove(request.key(), seen.state(), again);
             // An earlier sending may be with another proposer, so "nothing was done" could be
             // wrong.
             case Failure _ when request.isRepeatable() -> task.retry(again);

@@ -2,10 +2,10 @@
  * Transactions and snapshot reads over strong keys, by two-phase commit whose decision is itself a
  * strong key.
  *
- * <p>{@link coterie.replication.transaction.Transaction} is the coordinator, and {@link
+ * <p>{@link coterie.replication.transaction.TransactionCoordinator} is the coordinator, and {@link
  * coterie.replication.transaction.TransactionRecord} its decision. {@link
- * coterie.replication.transaction.Intents} handles other requests for a key that a transaction
- * holds. The package is independent of replicas and HTTP.
+ * coterie.replication.transaction.IntentResolver} handles other requests for a key that a
+ * transaction holds. The package is independent of replicas and HTTP.
  */
 @NullMarked
 package coterie.replication.transaction;

@@ -9,8 +9,8 @@ import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.storage.Held;
 import coterie.storage.Page;
+import coterie.storage.RecordLookup;
 import coterie.storage.Scan;
 import coterie.storage.StoredRecord;
 import coterie.storage.merkle.TreeQuery;
@@ -39,7 +39,7 @@ final class Handover {
 
     /** For a record that stays until it is verified, which takes all replicas. */
     private static final Backoff UNVERIFIED_RETRIES =
-            new Backoff(500_000_000L, Handovers.LOOK_NANOS);
+            new Backoff(500_000_000L, HandoverScheduler.LOOK_NANOS);
 
     private final ShardContext shard;
     private final Completeness completeness;
@@ -141,7 +141,7 @@ final class Handover {
             Page<Scan.Entry, Key> page, LongConsumer next, Consumer<Boolean> listener) {
         List<HandoverPage.One> beyond = new ArrayList<>();
         for (Scan.Entry entry : page.entries()) {
-            if (entry.held() instanceof Held.Found(StoredRecord record)
+            if (entry.held() instanceof RecordLookup.Found(StoredRecord record)
                     && record.copies() <= place) {
                 if (drops && !record.verified()) {
                     isUnsure = true;

@@ -2,15 +2,15 @@ package coterie.replication.transfer;
 
 import coterie.replication.message.RepairReply;
 import coterie.replication.message.RepairRequest;
-import coterie.replication.shard.Delivery;
+import coterie.replication.shard.DeliveryOperation;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.Change;
-import coterie.storage.Drop;
-import coterie.storage.Expected;
+import coterie.storage.DropRecord;
+import coterie.storage.ExpectedVersion;
 import coterie.storage.StoredRecord;
 import coterie.storage.UpdateOutcome;
 import java.util.ArrayDeque;
@@ -26,7 +26,7 @@ import java.util.function.Consumer;
  * lacks, and sends those. Once all replicas have stored all records durably, it drops each local
  * record that is unchanged.
  */
-final class HandoverPage extends Delivery<HandoverPage.Outcome> {
+final class HandoverPage extends DeliveryOperation<HandoverPage.Outcome> {
 
     static final long TIMEOUT_NANOS = 30_000_000_000L;
 
@@ -90,8 +90,8 @@ final class HandoverPage extends Delivery<HandoverPage.Outcome> {
     }
 
     private void findMissing(NodeId holder, List<One> lot) {
-        List<Expected> versions =
-                lot.stream().map(one -> Expected.of(one.key(), one.record())).toList();
+        List<ExpectedVersion> versions =
+                lot.stream().map(one -> ExpectedVersion.of(one.key(), one.record())).toList();
         Consumer<RepairReply.Missing> answered =
                 missing -> {
                     if (missing.which().length() <= lot.size()) {
@@ -136,7 +136,7 @@ final class HandoverPage extends Delivery<HandoverPage.Outcome> {
         }
         dropping = records.size();
         for (One one : records) {
-            Drop drop = new Drop(Expected.of(one.key(), one.record()));
+            DropRecord drop = new DropRecord(ExpectedVersion.of(one.key(), one.record()));
             shard().engine().update(one.key(), drop, this::dropped);
         }
     }

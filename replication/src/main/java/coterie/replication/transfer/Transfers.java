@@ -6,11 +6,11 @@ import coterie.replication.repair.RepairContext;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.JobQueue;
 import coterie.replication.shard.ShardContext;
-import coterie.ring.Arrival;
 import coterie.ring.Epoch;
+import coterie.ring.IncomingReplica;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.ring.Undertaking;
+import coterie.ring.PendingRingChange;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -32,9 +32,9 @@ public final class Transfers {
     private final RepairContext repair;
     private final ShardContext shard;
     private final List<PartitionId> partitions;
-    private final Handovers handovers;
-    private final JobQueue<Fetch, Boolean> jobs;
-    private final List<Fetch> fetches = new ArrayList<>();
+    private final HandoverScheduler handovers;
+    private final JobQueue<PartitionFetch, Boolean> jobs;
+    private final List<PartitionFetch> fetches = new ArrayList<>();
     private int fetchesLeft;
     private @Nullable Epoch allCome;
     private volatile TransferStatus status;
@@ -46,8 +46,11 @@ public final class Transfers {
         this.repair = repair;
         this.shard = repair.shard();
         this.partitions = partitions;
-        this.handovers = new Handovers(shard, repair.completeness(), partitions, this::publish);
-        this.jobs = new JobQueue<>(shard.environment(), MAX_RUNNING, Fetch::attempt, this::ended);
+        this.handovers =
+                new HandoverScheduler(shard, repair.completeness(), partitions, this::publish);
+        this.jobs =
+                new JobQueue<>(
+                        shard.environment(), MAX_RUNNING, PartitionFetch::attempt, this::ended);
         reckon();
         this.status = statusNow();
     }
@@ -87,26 +90,26 @@ public final class Transfers {
         if (shard.holders().isBeginning()) {
             fetches.clear();
             for (PartitionId partition : partitions) {
-                Arrival arrival = arrival(partition);
+                IncomingReplica arrival = arrival(partition);
                 if (arrival != null) {
-                    fetches.add(new Fetch(repair, arrival, givenUp(), this::publish));
+                    fetches.add(new PartitionFetch(repair, arrival, givenUp(), this::publish));
                 }
             }
             fetchesLeft = fetches.size();
         }
     }
 
-    private @Nullable Arrival arrival(PartitionId partition) {
+    private @Nullable IncomingReplica arrival(PartitionId partition) {
         int place = shard.holders().besides(partition).indexOf(shard.self());
         int former = shard.holders().now(partition).indexOf(shard.self());
-        int formerPlace = former < 0 ? Arrival.PLACES : former;
+        int formerPlace = former < 0 ? IncomingReplica.PLACES : former;
         return place < 0 || place >= formerPlace
                 ? null
-                : new Arrival(partition, shard.self(), place, formerPlace);
+                : new IncomingReplica(partition, shard.self(), place, formerPlace);
     }
 
     private List<NodeId> givenUp() {
-        Undertaking change = shard.rings().agreed().membership().undertaking();
+        PendingRingChange change = shard.rings().agreed().membership().undertaking();
         return change != null && change.change().givesUpDeparting()
                 ? change.change().departing()
                 : List.of();
@@ -118,7 +121,7 @@ public final class Transfers {
         }
     }
 
-    private void ended(Fetch fetch, boolean isMade) {
+    private void ended(PartitionFetch fetch, boolean isMade) {
         if (isMade) {
             shard.happened(Event.REPLICA_MADE);
             fetchesLeft--;
@@ -139,12 +142,12 @@ public final class Transfers {
                 fetchesLeft,
                 handovers.isHandingOver() ? left + 1 : 0,
                 handovers.isDropping() ? left : 0,
-                fetches.stream().mapToLong(Fetch::keys).sum(),
-                fetches.stream().mapToLong(Fetch::bytes).sum(),
+                fetches.stream().mapToLong(PartitionFetch::keys).sum(),
+                fetches.stream().mapToLong(PartitionFetch::bytes).sum(),
                 jobs.running().stream().limit(TransferStatus.MAX_RUNNING).map(this::told).toList());
     }
 
-    private Running told(Fetch fetch) {
+    private Running told(PartitionFetch fetch) {
         NodeId source = fetch.source();
         return new Running(
                 fetch.partition(),

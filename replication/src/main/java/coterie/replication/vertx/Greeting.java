@@ -35,7 +35,7 @@ record Greeting(
         HostPort httpAddress,
         int frameBytes,
         long features,
-        FoundersMarks initialMembers,
+        InitialMemberFingerprint initialMembers,
         long life,
         @Nullable ClusterId clusterId) {
 
@@ -81,7 +81,7 @@ record Greeting(
                 httpAddress,
                 frameBytes,
                 features,
-                FoundersMarks.UNKNOWN,
+                InitialMemberFingerprint.UNKNOWN,
                 0,
                 null);
     }

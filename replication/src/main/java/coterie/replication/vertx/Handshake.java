@@ -58,10 +58,10 @@ final class Handshake {
     record Asked(Buffer request, ProtocolVersion version) implements Verdict {}
 
     /** This node rejects the peer. */
-    record Refused(RefusalReason reason, String detail) implements Verdict {}
+    record Refused(RejectionReason reason, String detail) implements Verdict {}
 
     /** The peer rejects this node. */
-    record RefusedByPeer(RefusalReason reason, String detail) implements Verdict {}
+    record RefusedByPeer(RejectionReason reason, String detail) implements Verdict {}
 
     /** What this node says when it has opened a connection. */
     Buffer hello(int loop) {
@@ -87,7 +87,7 @@ final class Handshake {
         out.text(settings.httpAdvertised().toString());
         out.u32(settings.limits().frameBytes());
         out.u64(Greeting.FEATURES | (settings.holdsUpgrade() ? Greeting.HOLDS_UPGRADE : 0));
-        FoundersMarks.of(settings.initialMembers()).put(out);
+        InitialMemberFingerprint.of(settings.initialMembers()).put(out);
         out.u64(settings.life());
         ClusterId own = peers.cluster();
         out.text(own == null ? "" : own.value());
@@ -104,7 +104,7 @@ final class Handshake {
         Verdict verdict = read(HandshakeFrame.WELCOME, bytes, from, length);
         if (verdict instanceof Accepted accepted && !accepted.greeting().node().equals(expected)) {
             return new Refused(
-                    RefusalReason.OTHER_NODE,
+                    RejectionReason.OTHER_NODE,
                     "node "
                             + accepted.greeting().node()
                             + " responded where "
@@ -129,14 +129,14 @@ final class Handshake {
         }
         if (!version.isCompatibleWith(ProtocolVersion.CURRENT)) {
             return new Refused(
-                    RefusalReason.INCOMPATIBLE_VERSION,
+                    RejectionReason.INCOMPATIBLE_VERSION,
                     "protocol "
                             + version
                             + " is incompatible with protocol "
                             + ProtocolVersion.CURRENT);
         }
         return asks
-                ? new Asked(Buffer.buffer(StrangerFrame.read(in)), spoken(version))
+                ? new Asked(Buffer.buffer(NonMemberFrame.read(in)), spoken(version))
                 : judge(readGreeting(in), version);
     }
 
@@ -160,11 +160,11 @@ final class Handshake {
             return otherCluster(node, theirs, ours);
         }
         if (node.equals(settings.self())) {
-            return new Refused(RefusalReason.SAME_NODE, "both sides are node " + node);
+            return new Refused(RejectionReason.SAME_NODE, "both sides are node " + node);
         }
         if (peers.isFormer(node)) {
             return new Refused(
-                    RefusalReason.FORMER_MEMBER,
+                    RejectionReason.FORMER_MEMBER,
                     "node "
                             + node
                             + " has left the cluster or was removed, and its id cannot be reused");
@@ -179,12 +179,12 @@ final class Handshake {
         if ((greeting.features() & required) != required) {
             // It would pass over what is agreed on, the tokens among it.
             return new Refused(
-                    RefusalReason.INCOMPATIBLE_VERSION,
+                    RejectionReason.INCOMPATIBLE_VERSION,
                     "node " + node + " runs an older version, and the cluster's upgrade is final");
         }
         if (peer.isAnother(greeting.life())) {
             return new Refused(
-                    RefusalReason.RUNS_TWICE,
+                    RejectionReason.RUNS_TWICE,
                     "node %1$s is already running, and another process at %2$s also claims to be %1$s"
                             .formatted(node, greeting.peerAddress()));
         }
@@ -194,7 +194,7 @@ final class Handshake {
 
     private Refused otherCluster(NodeId node, ClusterId theirs, ClusterId ours) {
         return new Refused(
-                RefusalReason.OTHER_CLUSTER,
+                RejectionReason.OTHER_CLUSTER,
                 "node "
                         + node
                         + " belongs to cluster "
@@ -220,7 +220,7 @@ final class Handshake {
             return null;
         }
         return new Refused(
-                RefusalReason.OTHER_FOUNDERS,
+                RejectionReason.OTHER_FOUNDERS,
                 "the cluster cannot form: --cluster must be the same list on each initial member, but node "
                         + greeting.node()
                         + " was given a different address for "
@@ -249,7 +249,7 @@ final class Handshake {
             peers.ahead(node, greeting.epoch());
         }
         return new Refused(
-                RefusalReason.UNKNOWN_NODE,
+                RejectionReason.UNKNOWN_NODE,
                 "node "
                         + node
                         + " is not a member of the cluster"
@@ -285,7 +285,7 @@ final class Handshake {
                     httpAddress,
                     frameBytes,
                     in.u64(),
-                    FoundersMarks.read(in),
+                    InitialMemberFingerprint.read(in),
                     in.remaining() == 0 ? 0 : in.u64(),
                     readCluster(in));
         } catch (IllegalArgumentException e) {

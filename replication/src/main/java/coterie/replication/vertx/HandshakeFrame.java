@@ -57,7 +57,7 @@ record HandshakeFrame(int kind, ProtocolVersion version) {
     }
 
     /** What either side says when it will not talk to the other. */
-    static Buffer rejection(RefusalReason reason, String detail) {
+    static Buffer rejection(RejectionReason reason, String detail) {
         Output out = begin(REJECTION, ProtocolVersion.CURRENT);
         out.u8(reason.code());
         out.text(detail.substring(0, Math.min(detail.length(), MAX_DETAIL_LENGTH)));
@@ -66,7 +66,7 @@ record HandshakeFrame(int kind, ProtocolVersion version) {
 
     /** Reads why the other side will not talk, after the beginning of its rejection. */
     static Handshake.RefusedByPeer readRejection(Input in) throws MalformedException {
-        return new Handshake.RefusedByPeer(RefusalReason.of(in.u8()), in.text());
+        return new Handshake.RefusedByPeer(RejectionReason.of(in.u8()), in.text());
     }
 
     /** What was written, with its length before it. */

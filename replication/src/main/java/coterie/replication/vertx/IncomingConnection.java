@@ -3,7 +3,7 @@ package coterie.replication.vertx;
 import coterie.replication.agreed.HostPort;
 import coterie.replication.message.Message;
 import coterie.replication.message.MessageCodec;
-import coterie.replication.message.Reply;
+import coterie.replication.message.PeerReply;
 import coterie.replication.shard.Environment.Timer;
 import coterie.storage.codec.MalformedException;
 import io.vertx.core.buffer.Buffer;
@@ -40,7 +40,7 @@ final class IncomingConnection {
     private final ShardLoop loop;
     private final NetSocketInternal socket;
     private final TransportParts parts;
-    private final OpenQuestions requests;
+    private final NonMemberRequestCounter requests;
     private final FrameReader reader = new FrameReader();
     private final Heartbeat heartbeat;
     private State state = State.SILENT;
@@ -52,7 +52,7 @@ final class IncomingConnection {
             ShardLoop loop,
             NetSocketInternal socket,
             TransportParts parts,
-            OpenQuestions requests) {
+            NonMemberRequestCounter requests) {
         this.loop = loop;
         this.socket = socket;
         this.parts = parts;
@@ -70,7 +70,7 @@ final class IncomingConnection {
         Duration timeout = parts.limits().handshake();
         rejectAfter(
                 timeout,
-                RefusalReason.TIMEOUT,
+                RejectionReason.TIMEOUT,
                 "no handshake within " + timeout.toMillis() + " ms");
         parts.guard().listening(socket);
         socket.exceptionHandler(this::failed);
@@ -82,9 +82,9 @@ final class IncomingConnection {
     }
 
     private void failed(Throwable failure) {
-        String distrust = PeerGuard.distrust(failure);
+        String distrust = PeerAuthenticator.distrust(failure);
         if (distrust != null && state == State.SILENT) {
-            reject(RefusalReason.UNTRUSTED, distrust);
+            reject(RejectionReason.UNTRUSTED, distrust);
         } else {
             LOG.debug("connection from {}", socket.remoteAddress(), failure);
         }
@@ -102,7 +102,7 @@ final class IncomingConnection {
 
     /** Turns the peer away before it says anything. */
     void turnAway(String detail) {
-        reject(RefusalReason.OVERLOADED, detail);
+        reject(RejectionReason.OVERLOADED, detail);
     }
 
     /** Closes, from this side. */
@@ -152,8 +152,11 @@ final class IncomingConnection {
         parts.counters().malformedFrames.increment();
         switch (state) {
             case SILENT ->
-                    reject(RefusalReason.MALFORMED, "invalid handshake: " + malformed.getMessage());
-            case ASKING -> reject(RefusalReason.MALFORMED, "unexpected data after a join request");
+                    reject(
+                            RejectionReason.MALFORMED,
+                            "invalid handshake: " + malformed.getMessage());
+            case ASKING ->
+                    reject(RejectionReason.MALFORMED, "unexpected data after a join request");
             case ANSWERING, GREETED, CLOSED -> {
                 LOG.warn(
                         "{} sent a malformed frame; closing its connection: {}",
@@ -182,14 +185,14 @@ final class IncomingConnection {
     private void begin(byte[] bytes, int at, int length) throws MalformedException {
         String objection = parts.guard().objection(socket);
         if (objection != null) {
-            reject(RefusalReason.UNTRUSTED, objection);
+            reject(RejectionReason.UNTRUSTED, objection);
             return;
         }
         switch (parts.handshake().judge(bytes, at, length)) {
             case Handshake.Accepted(Greeting said, var _)
-                    when !PeerGuard.vouchesFor(socket, said.node()) ->
+                    when !PeerAuthenticator.vouchesFor(socket, said.node()) ->
                     reject(
-                            RefusalReason.UNTRUSTED,
+                            RejectionReason.UNTRUSTED,
                             "the peer's certificate does not name " + said.node());
             case Handshake.Refused rejected -> reject(rejected.reason(), rejected.detail());
             case Handshake.Accepted accepted -> {
@@ -228,20 +231,20 @@ final class IncomingConnection {
     }
 
     private void ask(Handshake.Asked asked) {
-        StrangerListener answers = parts.peers().strangers();
+        NonMemberListener answers = parts.peers().strangers();
         if (answers == null) {
-            reject(RefusalReason.NO_ANSWER, "this node does not accept join requests now");
+            reject(RejectionReason.NO_ANSWER, "this node does not accept join requests now");
         } else if (!requests.begin()) {
             reject(
-                    RefusalReason.OVERLOADED,
-                    OpenQuestions.MOST + " join requests are already pending");
+                    RejectionReason.OVERLOADED,
+                    NonMemberRequestCounter.MOST + " join requests are already pending");
         } else {
             cancelTimer();
             state = State.ASKING;
             Duration timeout = parts.limits().answer();
             rejectAfter(
                     timeout,
-                    RefusalReason.NO_ANSWER,
+                    RejectionReason.NO_ANSWER,
                     "no response within " + timeout.toMillis() + " ms");
             Consumer<byte[]> answer = said -> loop.execute(() -> answer(asked.version(), said));
             String remote = String.valueOf(socket.remoteAddress());
@@ -254,17 +257,17 @@ final class IncomingConnection {
         if (state != State.ASKING) {
             return;
         }
-        if (answer.length > StrangerFrame.MAX_RESPONSE_BYTES) {
+        if (answer.length > NonMemberFrame.MAX_RESPONSE_BYTES) {
             reject(
-                    RefusalReason.NO_ANSWER,
+                    RejectionReason.NO_ANSWER,
                     "the response would have "
                             + answer.length
                             + " bytes, but at most "
-                            + StrangerFrame.MAX_RESPONSE_BYTES
+                            + NonMemberFrame.MAX_RESPONSE_BYTES
                             + " are allowed");
         } else {
             state = State.ANSWERING;
-            writeOn(StrangerFrame.answer(version, answer), 0);
+            writeOn(NonMemberFrame.answer(version, answer), 0);
         }
     }
 
@@ -281,11 +284,11 @@ final class IncomingConnection {
         socket.write(frame.slice(at, next)).onComplete(_ -> writeOn(frame, next), _ -> close());
     }
 
-    private void rejectAfter(Duration timeout, RefusalReason reason, String detail) {
+    private void rejectAfter(Duration timeout, RejectionReason reason, String detail) {
         timer = loop.schedule(timeout.toNanos(), () -> reject(reason, detail));
     }
 
-    private void reject(RefusalReason reason, String detail) {
+    private void reject(RejectionReason reason, String detail) {
         parts.counters().rejected(reason);
         parts.refusals().log(String.valueOf(socket.remoteAddress().hostAddress()), reason, detail);
         if (state == State.ANSWERING) {
@@ -307,7 +310,8 @@ final class IncomingConnection {
             case MessageCodec.UnknownRequest unknown -> {
                 parts.counters().unknownMessages.increment();
                 Message answer =
-                        new Reply.Refused(unknown.id(), unknown.epoch(), Reply.Reason.UNSUPPORTED);
+                        new PeerReply.Refused(
+                                unknown.id(), unknown.epoch(), PeerReply.Reason.UNSUPPORTED);
                 if (!loop.send(sender.id(), answer)) {
                     parts.peers().dropped();
                 }

@@ -184,7 +184,7 @@ final class OutgoingConnection {
     }
 
     private void failed(NetSocketInternal which, Throwable failure) {
-        String distrust = PeerGuard.distrust(failure);
+        String distrust = PeerAuthenticator.distrust(failure);
         if (distrust != null && which.equals(socket)) {
             distrust(distrust);
         } else {
@@ -193,7 +193,7 @@ final class OutgoingConnection {
     }
 
     private void distrust(String why) {
-        lost(why, new Handshake.RefusedByPeer(RefusalReason.UNTRUSTED, why));
+        lost(why, new Handshake.RefusedByPeer(RejectionReason.UNTRUSTED, why));
     }
 
     private void received(NetSocketInternal from, Buffer chunk) {
@@ -216,7 +216,7 @@ final class OutgoingConnection {
      */
     private boolean take(NetSocketInternal from, byte[] bytes, int at, int length)
             throws MalformedException {
-        if (state == State.GREETING && !PeerGuard.vouchesFor(from, peer.id())) {
+        if (state == State.GREETING && !PeerAuthenticator.vouchesFor(from, peer.id())) {
             distrust("its certificate does not name " + peer.id());
         } else if (state == State.GREETING) {
             switch (parts.handshake().answer(peer.id(), bytes, at, length)) {
@@ -247,7 +247,7 @@ final class OutgoingConnection {
      */
     private void rejectedByPeer(Handshake.RefusedByPeer rejected) {
         lost("it rejects this node: " + rejected.detail(), rejected);
-        if (rejected.reason() == RefusalReason.FORMER_MEMBER) {
+        if (rejected.reason() == RejectionReason.FORMER_MEMBER) {
             cancelTimer();
         }
     }

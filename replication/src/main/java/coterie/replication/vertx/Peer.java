@@ -159,7 +159,7 @@ final class Peer {
             triesElsewhere = !triesElsewhere;
         }
         unreachable();
-        if (!retired && by != null && by.reason() == RefusalReason.FORMER_MEMBER) {
+        if (!retired && by != null && by.reason() == RejectionReason.FORMER_MEMBER) {
             peers.turnedAway(id, by.detail());
         }
     }

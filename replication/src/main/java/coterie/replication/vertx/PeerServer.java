@@ -25,7 +25,7 @@ final class PeerServer {
     private final ShardLoop loop;
     private final TransportParts parts;
     private final NetServer server;
-    private final OpenQuestions requests = new OpenQuestions();
+    private final NonMemberRequestCounter requests = new NonMemberRequestCounter();
     private final Set<IncomingConnection> connections = new HashSet<>();
     private boolean closed;
 

@@ -37,7 +37,7 @@ public record PeerSettings(
         SortedMap<NodeId, HostPort> initialMembers,
         long life,
         Limits limits,
-        PeerGuard guard,
+        PeerAuthenticator guard,
         boolean holdsUpgrade) {
 
     public PeerSettings {
@@ -46,7 +46,7 @@ public record PeerSettings(
     }
 
     /** The same with another guard. */
-    public PeerSettings with(PeerGuard other) {
+    public PeerSettings with(PeerAuthenticator other) {
         return new PeerSettings(
                 clusterId,
                 self,
@@ -80,7 +80,7 @@ public record PeerSettings(
                 Collections.emptySortedMap(),
                 0,
                 limits,
-                PeerGuard.NONE,
+                PeerAuthenticator.NONE,
                 false);
     }
 

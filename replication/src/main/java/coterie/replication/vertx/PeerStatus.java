@@ -32,5 +32,5 @@ public record PeerStatus(
         boolean knowsOwnIds,
         boolean knowsDisks,
         boolean knowsNewestFormat,
-        @Nullable RefusalReason rejection,
+        @Nullable RejectionReason rejection,
         String rejectionDetail) {}

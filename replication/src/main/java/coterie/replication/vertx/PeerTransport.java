@@ -119,7 +119,7 @@ public final class PeerTransport {
                         peers,
                         handshake,
                         counters,
-                        new RefusalLog(),
+                        new RejectionLog(),
                         settings.guard());
         servers = shards.stream().map(loop -> new PeerServer(vertx, loop, parts)).toList();
         Future<HostPort> bind =
@@ -189,7 +189,7 @@ public final class PeerTransport {
     /**
      * Has the listener answer the requests of strangers, from any thread; until then nobody does.
      */
-    public void answerStrangersBy(StrangerListener listener) {
+    public void answerStrangersBy(NonMemberListener listener) {
         if (!closed) {
             peers.answerBy(listener);
         }

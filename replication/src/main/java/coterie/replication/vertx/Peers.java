@@ -21,7 +21,7 @@ final class Peers {
     private final TransportCounters counters;
     private volatile Known known = new Known(Collections.emptySortedMap(), Set.of());
     private volatile @Nullable PeerListener listener;
-    private volatile @Nullable StrangerListener strangers;
+    private volatile @Nullable NonMemberListener strangers;
     private volatile @Nullable ClusterId cluster;
     private volatile boolean requireNewestFormat;
 
@@ -107,12 +107,12 @@ final class Peers {
     }
 
     /** From now on the listener answers strangers. Null: nobody does. */
-    void answerBy(@Nullable StrangerListener next) {
+    void answerBy(@Nullable NonMemberListener next) {
         strangers = next;
     }
 
     /** Who answers strangers, or null where nobody does. */
-    @Nullable StrangerListener strangers() {
+    @Nullable NonMemberListener strangers() {
         return strangers;
     }
 

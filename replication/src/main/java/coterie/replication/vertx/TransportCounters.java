@@ -19,14 +19,14 @@ final class TransportCounters {
     final LongAdder malformedFrames = new LongAdder();
     final LongAdder unknownMessages = new LongAdder();
     final LongAdder droppedSends = new LongAdder();
-    private final Map<RefusalReason, LongAdder> rejected = byReason();
-    private final Map<RefusalReason, LongAdder> rejectedByPeers = byReason();
+    private final Map<RejectionReason, LongAdder> rejected = byReason();
+    private final Map<RejectionReason, LongAdder> rejectedByPeers = byReason();
 
-    void rejected(RefusalReason reason) {
+    void rejected(RejectionReason reason) {
         count(rejected, reason);
     }
 
-    void rejectedByPeer(RefusalReason reason) {
+    void rejectedByPeer(RejectionReason reason) {
         count(rejectedByPeers, reason);
     }
 
@@ -46,20 +46,20 @@ final class TransportCounters {
                 sums(rejectedByPeers));
     }
 
-    private static Map<RefusalReason, LongAdder> byReason() {
-        Map<RefusalReason, LongAdder> counts = new EnumMap<>(RefusalReason.class);
-        for (RefusalReason reason : RefusalReason.values()) {
+    private static Map<RejectionReason, LongAdder> byReason() {
+        Map<RejectionReason, LongAdder> counts = new EnumMap<>(RejectionReason.class);
+        for (RejectionReason reason : RejectionReason.values()) {
             counts.put(reason, new LongAdder());
         }
         return counts;
     }
 
-    private static void count(Map<RefusalReason, LongAdder> counts, RefusalReason reason) {
+    private static void count(Map<RejectionReason, LongAdder> counts, RejectionReason reason) {
         counts.computeIfAbsent(reason, _ -> new LongAdder()).increment();
     }
 
-    private static Map<RefusalReason, Long> sums(Map<RefusalReason, LongAdder> counts) {
-        Map<RefusalReason, Long> sums = new EnumMap<>(RefusalReason.class);
+    private static Map<RejectionReason, Long> sums(Map<RejectionReason, LongAdder> counts) {
+        Map<RejectionReason, Long> sums = new EnumMap<>(RejectionReason.class);
         counts.forEach((reason, count) -> sums.put(reason, count.sum()));
         return Collections.unmodifiableMap(sums);
     }

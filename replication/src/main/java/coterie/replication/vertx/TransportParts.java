@@ -14,5 +14,5 @@ record TransportParts(
         Peers peers,
         Handshake handshake,
         TransportCounters counters,
-        RefusalLog refusals,
-        PeerGuard guard) {}
+        RejectionLog refusals,
+        PeerAuthenticator guard) {}

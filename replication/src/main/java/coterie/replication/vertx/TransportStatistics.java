@@ -29,5 +29,5 @@ public record TransportStatistics(
         long malformedFrames,
         long unknownMessages,
         long droppedSends,
-        Map<RefusalReason, Long> rejectedHandshakes,
-        Map<RefusalReason, Long> rejectedByPeers) {}
+        Map<RejectionReason, Long> rejectedHandshakes,
+        Map<RejectionReason, Long> rejectedByPeers) {}

@@ -36,23 +36,23 @@ class GrantTest {
 
     @Test
     void credentialsUpToTheLimitOutliveOtherCommandsAndTheirBytes() throws MalformedException {
-        AgreedState state =
-                AgreedState.initial(Ring.initial(List.of(Member.of(new NodeId("n1"))), 4));
-        for (int i = 0; i <= AgreedState.MAX_CREDENTIALS; i++) {
+        ClusterMetadata state =
+                ClusterMetadata.initial(Ring.initial(List.of(Member.of(new NodeId("n1"))), 4));
+        for (int i = 0; i <= ClusterMetadata.MAX_CREDENTIALS; i++) {
             Command add =
                     new Command.AddCredential(
                             new Credential("c" + i, "hash", List.of(Grant.parse("admin"))));
-            state = state.apply(AgreedCodec.decodeCommand(AgreedCodec.encode(add))).state();
+            state = state.apply(MetadataCodec.decodeCommand(MetadataCodec.encode(add))).state();
         }
         for (Command other :
                 List.of(
                         new Command.SetStrongCopies(3),
-                        new Command.GoOn(new Epoch(9)),
+                        new Command.NewGeneration(new Epoch(9)),
                         new Command.SetBucket("b", BucketProperties.DEFAULT))) {
             state = state.apply(other).state();
         }
 
-        assertThat(state.credentials()).hasSize(AgreedState.MAX_CREDENTIALS);
-        assertThat(AgreedCodec.decodeState(AgreedCodec.encode(state))).isEqualTo(state);
+        assertThat(state.credentials()).hasSize(ClusterMetadata.MAX_CREDENTIALS);
+        assertThat(MetadataCodec.decodeState(MetadataCodec.encode(state))).isEqualTo(state);
     }
 }

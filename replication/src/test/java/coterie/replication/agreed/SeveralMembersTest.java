@@ -20,8 +20,8 @@ class SeveralMembersTest {
 
     private static final long SECOND = 1_000_000_000L;
 
-    private static final AgreedState FIVE =
-            AgreedState.initial(
+    private static final ClusterMetadata FIVE =
+            ClusterMetadata.initial(
                     Ring.initial(
                             IntStream.rangeClosed(1, 5).mapToObj(i -> Member.of(node(i))).toList(),
                             16));
@@ -40,19 +40,19 @@ class SeveralMembersTest {
     }
 
     /** Applies the command, and checks that it and its result survive their codec. */
-    private static AgreedState applied(AgreedState before, Command command)
+    private static ClusterMetadata applied(ClusterMetadata before, Command command)
             throws MalformedException {
-        assertThat(AgreedCodec.decodeCommand(AgreedCodec.encode(command))).isEqualTo(command);
-        Applied applied = before.apply(command);
+        assertThat(MetadataCodec.decodeCommand(MetadataCodec.encode(command))).isEqualTo(command);
+        CommandResult applied = before.apply(command);
         assertThat(applied.rejected()).isNull();
-        assertThat(AgreedCodec.decodeState(AgreedCodec.encode(applied.state())))
+        assertThat(MetadataCodec.decodeState(MetadataCodec.encode(applied.state())))
                 .isEqualTo(applied.state());
         return applied.state();
     }
 
     @Test
     void theFormatStaysNewAfterTheChangeHasFinished() throws MalformedException {
-        AgreedState state = applied(FIVE, remove(false, 4, 5));
+        ClusterMetadata state = applied(FIVE, remove(false, 4, 5));
         assertThat(state.membership().states())
                 .containsEntry(node(4), MemberState.REMOVED)
                 .containsEntry(node(5), MemberState.REMOVED);
@@ -62,8 +62,8 @@ class SeveralMembersTest {
         }
 
         assertThat(state.membership().former()).containsExactly(node(4), node(5));
-        assertThat(AgreedCodec.formatOf(state)).isEqualTo(5);
-        assertThat(AgreedCodec.formatOf(applied(FIVE, remove(false, 4)))).isEqualTo(1);
+        assertThat(MetadataCodec.formatOf(state)).isEqualTo(5);
+        assertThat(MetadataCodec.formatOf(applied(FIVE, remove(false, 4)))).isEqualTo(1);
     }
 
     @Test
@@ -95,11 +95,11 @@ class SeveralMembersTest {
     void aShorterLeaseIsAwaitedInFullUntilItIsConfirmedInTheNextEpoch() throws MalformedException {
         Command shorten = new Command.SetLease(2 * SECOND, Epoch.FIRST);
 
-        AgreedState shorter = applied(FIVE, shorten);
+        ClusterMetadata shorter = applied(FIVE, shorten);
 
-        assertThat(shorter.lease()).isEqualTo(new AgreedLease(2 * SECOND, 10 * SECOND));
+        assertThat(shorter.lease()).isEqualTo(new LeaseMetadata(2 * SECOND, 10 * SECOND));
         assertThat(applied(shorter, shorten)).as("a late duplicate").isEqualTo(shorter);
         assertThat(applied(shorter, new Command.SetLease(2 * SECOND, Epoch.FIRST.next())).lease())
-                .isEqualTo(new AgreedLease(2 * SECOND, 2 * SECOND));
+                .isEqualTo(new LeaseMetadata(2 * SECOND, 2 * SECOND));
     }
 }

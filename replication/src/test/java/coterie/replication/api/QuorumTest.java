@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class QuorumTest {
 
-    private static final Count QUORUM = Count.Word.QUORUM;
+    private static final ReplicaCount QUORUM = ReplicaCount.Word.QUORUM;
 
     private static final BucketProperties BUCKET =
             new BucketProperties(
@@ -21,25 +21,28 @@ class QuorumTest {
     }
 
     private static @Nullable Quorum settle(
-            @Nullable Integer n, @Nullable Count count, Count defaultCount, int members) {
+            @Nullable Integer n,
+            @Nullable ReplicaCount count,
+            ReplicaCount defaultCount,
+            int members) {
         return settle(n, count, null, defaultCount, BUCKET, members);
     }
 
     private static @Nullable Quorum settle(
             @Nullable Integer n,
-            @Nullable Count count,
+            @Nullable ReplicaCount count,
             Quorum.@Nullable Kind kind,
-            Count defaultCount,
+            ReplicaCount defaultCount,
             BucketProperties bucket,
             int members) {
-        QuorumTerms terms = QuorumTerms.settle(n, count, kind, defaultCount, bucket, members);
+        QuorumSpec terms = QuorumSpec.settle(n, count, kind, defaultCount, bucket, members);
         return terms == null ? null : terms.among(members);
     }
 
     @Test
     void termsHoldForAnyNumberOfMembers() {
-        QuorumTerms terms = new QuorumTerms(3, QUORUM, Quorum.Kind.STRICT);
-        assertThat(QuorumTerms.settle(null, null, null, QUORUM, BUCKET, 1)).isEqualTo(terms);
+        QuorumSpec terms = new QuorumSpec(3, QUORUM, Quorum.Kind.STRICT);
+        assertThat(QuorumSpec.settle(null, null, null, QUORUM, BUCKET, 1)).isEqualTo(terms);
         assertThat(terms.among(1)).isEqualTo(strict(1, 1));
         assertThat(terms.among(2)).isEqualTo(strict(2, 2));
         assertThat(terms.among(9)).isEqualTo(strict(3, 2));
@@ -72,15 +75,15 @@ class QuorumTest {
 
     @Test
     void aDefaultCountAboveNCountsAsN() {
-        assertThat(settle(1, null, new Count.Exactly(2), 3)).isEqualTo(strict(1, 1));
+        assertThat(settle(1, null, new ReplicaCount.Exactly(2), 3)).isEqualTo(strict(1, 1));
     }
 
     @Test
     void anExplicitCountAboveNIsRejected() {
-        assertThat(settle(2, new Count.Exactly(3), QUORUM, 3)).isNull();
-        assertThat(settle(2, new Count.Exactly(0), QUORUM, 3)).isNull();
-        assertThat(settle(2, Count.Word.ALL, QUORUM, 3)).isEqualTo(strict(2, 2));
-        assertThat(settle(2, Count.Word.ONE, QUORUM, 3)).isEqualTo(strict(2, 1));
+        assertThat(settle(2, new ReplicaCount.Exactly(3), QUORUM, 3)).isNull();
+        assertThat(settle(2, new ReplicaCount.Exactly(0), QUORUM, 3)).isNull();
+        assertThat(settle(2, ReplicaCount.Word.ALL, QUORUM, 3)).isEqualTo(strict(2, 2));
+        assertThat(settle(2, ReplicaCount.Word.ONE, QUORUM, 3)).isEqualTo(strict(2, 1));
     }
 
     @Test

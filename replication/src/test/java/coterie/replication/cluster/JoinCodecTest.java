@@ -8,9 +8,9 @@ import coterie.consensus.Generation;
 import coterie.consensus.LogSlot;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
-import coterie.replication.agreed.Address;
 import coterie.replication.agreed.HostPort;
-import coterie.replication.cluster.JoinAnswer.Reason;
+import coterie.replication.agreed.MemberAddress;
+import coterie.replication.cluster.JoinResponse.Reason;
 import coterie.ring.ClusterId;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
@@ -26,19 +26,19 @@ class JoinCodecTest {
     private static final JoinRequest PLAIN =
             new JoinRequest(
                     new Member(new NodeId("n4"), "a", 1),
-                    new Address(new HostPort("h", 1), new HostPort("h", 2)),
+                    new MemberAddress(new HostPort("h", 1), new HostPort("h", 2)),
                     null,
                     null,
                     new JoinRequest.Formats(1, 2, 3));
     private static final JoinRequest FULL =
             new JoinRequest(
                     new Member(new NodeId("n4"), "a", 0),
-                    new Address(new HostPort("h", 1), null),
+                    new MemberAddress(new HostPort("h", 1), null),
                     new NodeId("n2"),
                     CLUSTER,
                     JoinCodec.formats());
-    private static final JoinAnswer JOINED =
-            new JoinAnswer.Joined(
+    private static final JoinResponse JOINED =
+            new JoinResponse.Joined(
                     CLUSTER,
                     new Snapshot(
                             Generation.FIRST,
@@ -64,7 +64,7 @@ class JoinCodecTest {
         }
         assertThat(JoinCodec.decodeAnswer(JoinCodec.encode(JOINED))).isEqualTo(JOINED);
         for (Reason reason : Reason.values()) {
-            JoinAnswer rejected = new JoinAnswer.Refused(reason, "no");
+            JoinResponse rejected = new JoinResponse.Refused(reason, "no");
             assertThat(JoinCodec.decodeAnswer(JoinCodec.encode(rejected))).isEqualTo(rejected);
         }
     }
@@ -87,7 +87,7 @@ class JoinCodecTest {
                         HexFormat.of()
                                 .formatHex(
                                         JoinCodec.encode(
-                                                new JoinAnswer.Refused(Reason.ID_IN_USE, "no"))))
+                                                new JoinResponse.Refused(Reason.ID_IN_USE, "no"))))
                 .isEqualTo("01" + "02" + "04" + "026e6f");
         assertThat(HexFormat.of().formatHex(JoinCodec.encode(JOINED)))
                 .startsWith("01" + "01" + "10" + "30313233343536373839616263646566" + "01" + "0d");
@@ -96,18 +96,18 @@ class JoinCodecTest {
     @Test
     void aReasonOfALaterVersionIsSomeReason() throws MalformedException {
         assertThat(JoinCodec.decodeAnswer(HexFormat.of().parseHex("0102ff026e6f")))
-                .isEqualTo(new JoinAnswer.Refused(Reason.OTHER, "no"));
+                .isEqualTo(new JoinResponse.Refused(Reason.OTHER, "no"));
     }
 
     @Test
     void aRejectionIsCutAtItsLimit() throws MalformedException {
         String longest = "x".repeat(JoinCodec.MAX_DETAIL_LENGTH);
-        JoinAnswer rejected = new JoinAnswer.Refused(Reason.OTHER, longest);
+        JoinResponse rejected = new JoinResponse.Refused(Reason.OTHER, longest);
         assertThat(JoinCodec.decodeAnswer(JoinCodec.encode(rejected))).isEqualTo(rejected);
         assertThat(
                         JoinCodec.decodeAnswer(
                                 JoinCodec.encode(
-                                        new JoinAnswer.Refused(Reason.OTHER, longest + "y"))))
+                                        new JoinResponse.Refused(Reason.OTHER, longest + "y"))))
                 .isEqualTo(rejected);
     }
 

@@ -55,7 +55,7 @@ class LeaseTest {
                 World::from,
                 world -> {
                     Lease lease = new Lease(TERM, world.memberClock(0));
-                    LeaseBook book = new LeaseBook(TERM, world.leaderClock(0));
+                    LeaseTable book = new LeaseTable(TERM, world.leaderClock(0));
                     book.asked(ONE, OLD, world.leaderClock(world.askedAt() + world.toLeader()));
                     lease.granted(world.memberClock(world.askedAt()));
                     long heard = world.askedAt() + world.toLeader();
@@ -85,7 +85,7 @@ class LeaseTest {
 
     @Test
     void aStepWaitsForEveryMemberThatMayStillServe() {
-        LeaseBook book = new LeaseBook(TERM, 0);
+        LeaseTable book = new LeaseTable(TERM, 0);
         List<NodeId> members = List.of(ONE, OTHER);
         book.asked(ONE, NEW, 3 * SECOND);
         assertThat(book.waitingFor(members, NEW, 9 * SECOND)).containsExactly(OTHER);
@@ -98,7 +98,7 @@ class LeaseTest {
 
     @Test
     void aNewLeaderWaitsForTheLeasesOfTheLastOne() {
-        LeaseBook book = new LeaseBook(TERM, 100 * SECOND);
+        LeaseTable book = new LeaseTable(TERM, 100 * SECOND);
         assertThat(book.mayPass(List.of(ONE), NEW, 110 * SECOND)).isFalse();
         assertThat(book.mayPass(List.of(ONE), NEW, 111 * SECOND)).isTrue();
         assertThat(book.isPastOver(110 * SECOND)).isFalse();
@@ -107,7 +107,7 @@ class LeaseTest {
 
     @Test
     void whoIsNoMemberAnyMoreIsWaitedForWhileItMayHaveItsLease() {
-        LeaseBook book = new LeaseBook(TERM, 0);
+        LeaseTable book = new LeaseTable(TERM, 0);
         book.asked(ONE, OLD, 20 * SECOND);
         book.asked(OTHER, NEW, 20 * SECOND);
         book.retain(List.of(OTHER), 30 * SECOND);

@@ -18,23 +18,23 @@ import org.junit.jupiter.api.Test;
 
 class ProbeOrderTest {
 
-    private static List<Standing> standings(int count) {
-        List<Standing> standings = new ArrayList<>();
+    private static List<MemberLiveness> standings(int count) {
+        List<MemberLiveness> standings = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            standings.add(new Standing(new NodeId("n" + i)));
+            standings.add(new MemberLiveness(new NodeId("n" + i)));
         }
         return standings;
     }
 
     @Test
     void probesEachMemberWithinTwoRoundsLessOne() {
-        List<Standing> members = standings(20);
+        List<MemberLiveness> members = standings(20);
         ProbeOrder order = new ProbeOrder(members, new SplittableRandom(1));
         TreeMap<NodeId, Integer> last = new TreeMap<>();
         members.forEach(member -> last.put(member.member(), 0));
         boolean shuffled = false;
         for (int turn = 1; turn <= 2_000; turn++) {
-            Standing next = order.next();
+            MemberLiveness next = order.next();
             assertThat(next).isNotNull();
             if (next != null) {
                 int gap = turn - last.put(next.member(), turn);
@@ -51,19 +51,19 @@ class ProbeOrderTest {
                 200,
                 random -> random,
                 random -> {
-                    List<Standing> members = standings(random.nextInt(1, 12));
+                    List<MemberLiveness> members = standings(random.nextInt(1, 12));
                     ProbeOrder order = new ProbeOrder(members, random.split());
                     for (int turn = random.nextInt(30); turn > 0; turn--) {
                         order.next();
                     }
-                    List<Standing> next = new ArrayList<>();
+                    List<MemberLiveness> next = new ArrayList<>();
                     members.stream().filter(_ -> random.nextBoolean()).forEach(next::add);
-                    List<Standing> added = standings(random.nextInt(5));
+                    List<MemberLiveness> added = standings(random.nextInt(5));
                     next.addAll(added);
                     order.membersAre(next);
-                    Set<Standing> probed = Collections.newSetFromMap(new IdentityHashMap<>());
+                    Set<MemberLiveness> probed = Collections.newSetFromMap(new IdentityHashMap<>());
                     for (int turn = 0; turn < next.size(); turn++) {
-                        Standing one = order.next();
+                        MemberLiveness one = order.next();
                         assertThat(one).isIn(next);
                         probed.add(Objects.requireNonNull(one));
                     }
@@ -73,8 +73,8 @@ class ProbeOrderTest {
 
     @Test
     void passesTheDeadOver() {
-        List<Standing> members = standings(2);
-        Standing gone = members.getFirst();
+        List<MemberLiveness> members = standings(2);
+        MemberLiveness gone = members.getFirst();
         gone.believe(new Rumour(gone.member(), State.DEAD, 0, gone.member()), null);
         ProbeOrder order = new ProbeOrder(members, new SplittableRandom(1));
         assertThat(order.next()).isSameAs(members.getLast());

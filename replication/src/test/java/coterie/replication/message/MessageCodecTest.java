@@ -103,10 +103,10 @@ class MessageCodecTest {
                     assertThat(encode(back)).isEqualTo(bytes);
                     // Records that hold arrays have no equality of their own; their bytes above
                     // stand in for it.
-                    if (!(message instanceof Request.ListKeys)
+                    if (!(message instanceof PeerRequest.ListKeys)
                             && !(message instanceof RegisterRequest.ListRegisters)
                             && !(message instanceof RegisterReply.Listed)
-                            && !(message instanceof Reply.Keys)) {
+                            && !(message instanceof PeerReply.Keys)) {
                         assertThat(back).isEqualTo(message);
                     }
                     kinds.add(message.getClass().getSimpleName());
@@ -149,7 +149,8 @@ class MessageCodecTest {
                 MessageExamples.ALL,
                 message -> {
                     byte[] bytes = encode(message);
-                    boolean grew = message instanceof Remember || message instanceof Remembered;
+                    boolean grew =
+                            message instanceof WitnessRequest || message instanceof WitnessReply;
                     for (int length = 0; length < bytes.length; length++) {
                         if (grew && length == bytes.length - 2 * Long.BYTES) {
                             continue; // the whole message of version 0.2.0
@@ -226,14 +227,16 @@ class MessageCodecTest {
         byte[] bytes =
                 HexFormat.of().parseHex("86" + "0000000000000105" + "0000000000000002" + "63");
         assertThat(known(bytes))
-                .isEqualTo(new Reply.Refused(0x105, new Epoch(2), Reply.Reason.STORAGE_FAILED));
+                .isEqualTo(
+                        new PeerReply.Refused(
+                                0x105, new Epoch(2), PeerReply.Reason.STORAGE_FAILED));
     }
 
     @Test
     void rejectsKeysThatAreNone() {
         byte[] read =
                 encode(
-                        new Request.Read(
+                        new PeerRequest.Read(
                                 1, Epoch.FIRST, Key.of("b", "k".getBytes(UTF_8)), 3, 2, false));
         byte[] bucket = read.clone();
         bucket[18] = '/';

@@ -1,14 +1,14 @@
 package coterie.replication.message;
 
 import coterie.consensus.LogSlot;
-import coterie.replication.api.Count;
-import coterie.replication.api.Evidence;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaReport;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.Quorum;
-import coterie.replication.api.QuorumTerms;
-import coterie.replication.api.Trace;
+import coterie.replication.api.QuorumReceipt;
+import coterie.replication.api.QuorumSpec;
+import coterie.replication.api.ReplicaCount;
+import coterie.replication.api.RequestTrace;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.paxos.PaxosExamples;
 import coterie.ring.Epoch;
@@ -38,8 +38,8 @@ final class MessageExamples {
     private static final Gen<NodeId> NODES =
             Gen.texts("abc09-", 1, NodeId.MAX_LENGTH).map(NodeId::new);
 
-    private static final Trace.Step STEP =
-            new Trace.Step(new NodeId("a"), new NodeId("b"), "read", 1, 2, "ok");
+    private static final RequestTrace.Step STEP =
+            new RequestTrace.Step(new NodeId("a"), new NodeId("b"), "read", 1, 2, "ok");
     private static final Gen<String> BUCKETS = Gen.texts("aZ09._-", 1, Key.MAX_BUCKET_LENGTH);
 
     private static final Gen<byte[]> KEYS = Gen.bytes(1, 40);
@@ -84,15 +84,15 @@ final class MessageExamples {
             case 9 -> RegisterExamples.message(id, epoch, random);
             case 8 ->
                     random.nextBoolean()
-                            ? new Position(epoch, id, random.nextLong(), random.nextLong())
-                            : new Remember(
+                            ? new PositionReport(epoch, id, random.nextLong(), random.nextLong())
+                            : new WitnessRequest(
                                     epoch,
                                     id,
                                     random.nextLong(),
                                     random.nextLong(),
                                     random.nextLong());
             case 7 ->
-                    new Remembered(
+                    new WitnessReply(
                             epoch, id, random.nextLong(), random.nextLong(), random.nextLong());
             case 6 -> new RingReport(id, transfers(epoch, TransferStatus.MAX_RUNNING, random));
             case 5 ->
@@ -102,7 +102,7 @@ final class MessageExamples {
                             new Epoch(random.nextLong(1, Long.MAX_VALUE)),
                             new LogSlot(random.nextLong(Long.MAX_VALUE)),
                             transfers(epoch, LeaseGrant.MAX_RUNNING, random));
-            case 4 -> new Consensus(epoch, PaxosExamples.MESSAGES.from(random));
+            case 4 -> new ConsensusMessage(epoch, PaxosExamples.MESSAGES.from(random));
             case 0 -> request(id, epoch, random);
             case 1 -> gossip(id, epoch, random);
             default -> reply(id, epoch, random);
@@ -130,7 +130,7 @@ final class MessageExamples {
                 random.nextLong());
     }
 
-    private static Request<?> request(long id, Epoch epoch, SplittableGenerator random) {
+    private static PeerRequest<?> request(long id, Epoch epoch, SplittableGenerator random) {
         Key key = Key.of(BUCKETS.from(random), KEYS.from(random));
         int copies = random.nextInt(1, 10);
         int timeoutMillis = random.nextInt(Integer.MAX_VALUE);
@@ -138,10 +138,11 @@ final class MessageExamples {
             case 5, 6 -> RepairExamples.request(id, epoch, random);
             case 7 ->
                     random.nextBoolean()
-                            ? new Request.Probe(id, epoch, PartitionId.of(random.nextInt(4_096)))
-                            : new Request.ReportRequest(id, epoch, "load");
+                            ? new PeerRequest.Probe(
+                                    id, epoch, PartitionId.of(random.nextInt(4_096)))
+                            : new PeerRequest.ReportRequest(id, epoch, "load");
             case 4 ->
-                    new Request.Deliver(
+                    new PeerRequest.Deliver(
                             id,
                             epoch,
                             key,
@@ -149,7 +150,7 @@ final class MessageExamples {
                             timeoutMillis);
             case 0 -> {
                 int r = random.nextInt(1, copies + 1);
-                yield new Request.Read(
+                yield new PeerRequest.Read(
                         id,
                         epoch,
                         key,
@@ -161,7 +162,7 @@ final class MessageExamples {
                                 : new VersionDigest(random.nextLong(), random.nextLong()));
             }
             case 1 ->
-                    new Request.Replicate(
+                    new PeerRequest.Replicate(
                             id,
                             epoch,
                             key,
@@ -169,21 +170,21 @@ final class MessageExamples {
                             random.nextBoolean() ? NODES.from(random) : null,
                             timeoutMillis);
             case 2 ->
-                    new Request.ForwardWrite(
+                    new PeerRequest.ForwardWrite(
                             id,
                             epoch,
                             key,
                             random.nextBoolean() ? CONTEXTS.from(random) : null,
                             random.nextBoolean() ? random.nextLong() : null,
                             VALUES.from(random),
-                            new QuorumTerms(
+                            new QuorumSpec(
                                     copies,
                                     required(copies, random),
                                     Gen.oneOf(List.of(Quorum.Kind.values())).from(random)),
                             timeoutMillis,
                             random.nextBoolean());
             default ->
-                    new Request.ListKeys(
+                    new PeerRequest.ListKeys(
                             id,
                             epoch,
                             PartitionId.of(random.nextInt(4_096)),
@@ -194,36 +195,36 @@ final class MessageExamples {
         };
     }
 
-    private static Reply reply(long id, Epoch epoch, SplittableGenerator random) {
+    private static PeerReply reply(long id, Epoch epoch, SplittableGenerator random) {
         return switch (random.nextInt(12)) {
             case 6, 7 -> RepairExamples.reply(id, epoch, random);
             case 11 ->
                     random.nextBoolean()
-                            ? new Reply.Present(id, epoch)
-                            : new Reply.Explained(id, epoch, List.of(STEP));
+                            ? new PeerReply.Present(id, epoch)
+                            : new PeerReply.TraceSteps(id, epoch, List.of(STEP));
             case 5 ->
                     random.nextBoolean()
-                            ? new Reply.Delivered(id, epoch, random.nextInt(Integer.MAX_VALUE))
-                            : new Reply.Reported(id, epoch, "{}");
+                            ? new PeerReply.Delivered(id, epoch, random.nextInt(Integer.MAX_VALUE))
+                            : new PeerReply.Reported(id, epoch, "{}");
             case 0 ->
-                    new Reply.HeldReply(
+                    new PeerReply.ReadReply(
                             id,
                             epoch,
                             new SharedRecord(siblings(random), random.nextInt(10)),
                             random.nextBoolean(),
                             random.nextBoolean());
-            case 1 -> new Reply.Stored(id, epoch);
+            case 1 -> new PeerReply.Stored(id, epoch);
             case 2 ->
-                    new Reply.Keys(
+                    new PeerReply.Keys(
                             id,
                             epoch,
                             Gen.lists(KEYS, 0, 9).from(random),
                             random.nextBoolean() ? KEYS.from(random) : null,
                             random.nextBoolean());
             case 3 ->
-                    new Reply.Refused(
-                            id, epoch, Gen.oneOf(List.of(Reply.Reason.values())).from(random));
-            default -> new Reply.Forwarded(id, epoch, outcome(random));
+                    new PeerReply.Refused(
+                            id, epoch, Gen.oneOf(List.of(PeerReply.Reason.values())).from(random));
+            default -> new PeerReply.Forwarded(id, epoch, outcome(random));
         };
     }
 
@@ -273,7 +274,7 @@ final class MessageExamples {
             default ->
                     new WriteOutcome.Written(
                             CONTEXTS.from(random),
-                            new Evidence(
+                            new QuorumReceipt(
                                     Gen.lists(MessageExamples::target, 0, 9).from(random),
                                     number,
                                     NODES.from(random),
@@ -303,9 +304,9 @@ final class MessageExamples {
         return Siblings.of(context.join(CONTEXTS.from(random)), values);
     }
 
-    private static Count required(int n, SplittableGenerator random) {
+    private static ReplicaCount required(int n, SplittableGenerator random) {
         return random.nextBoolean()
-                ? new Count.Exactly(random.nextInt(1, n + 1))
-                : Gen.oneOf(List.<Count>of(Count.Word.values())).from(random);
+                ? new ReplicaCount.Exactly(random.nextInt(1, n + 1))
+                : Gen.oneOf(List.<ReplicaCount>of(ReplicaCount.Word.values())).from(random);
     }
 }

@@ -4,14 +4,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.consensus.LogSlot;
-import coterie.replication.api.Count;
-import coterie.replication.api.Evidence;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.Outcome;
 import coterie.replication.api.Failure.ReplicaReport;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.Quorum;
-import coterie.replication.api.QuorumTerms;
+import coterie.replication.api.QuorumReceipt;
+import coterie.replication.api.QuorumSpec;
+import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
@@ -73,55 +73,56 @@ class MessageLayoutTest {
     }
 
     private static void assertLayout(WriteOutcome outcome, String hex) {
-        assertLayout(new Reply.Forwarded(ID, EPOCH, outcome), "83" + HEAD + hex);
+        assertLayout(new PeerReply.Forwarded(ID, EPOCH, outcome), "83" + HEAD + hex);
     }
 
     @Test
     void layOutRequests() {
         assertLayout(
-                new Request.Read(ID, EPOCH, KEY, 3, 2, false),
+                new PeerRequest.Read(ID, EPOCH, KEY, 3, 2, false),
                 "01" + HEAD + KEY_BYTES + "03" + "02" + "00");
         assertLayout(
-                new Request.Read(ID, EPOCH, KEY, 1, 1, true),
+                new PeerRequest.Read(ID, EPOCH, KEY, 1, 1, true),
                 "01" + HEAD + KEY_BYTES + "01" + "01" + "01");
         assertLayout(
-                new Request.Replicate(ID, EPOCH, KEY, new SharedRecord(SIBLINGS, 3), null, 2_000),
+                new PeerRequest.Replicate(
+                        ID, EPOCH, KEY, new SharedRecord(SIBLINGS, 3), null, 2_000),
                 "02" + HEAD + KEY_BYTES + "03" + "000007d0" + "00" + SIBLINGS_BYTES);
         assertLayout(
-                new Request.Replicate(ID, EPOCH, KEY, new SharedRecord(SIBLINGS, 3), N2, 2_000),
+                new PeerRequest.Replicate(ID, EPOCH, KEY, new SharedRecord(SIBLINGS, 3), N2, 2_000),
                 "02" + HEAD + KEY_BYTES + "03" + "000007d0" + "01" + "026e32" + SIBLINGS_BYTES);
     }
 
     @Test
     void layOutForwardedAndFurtherRequests() {
         assertLayout(
-                new Request.ForwardWrite(
+                new PeerRequest.ForwardWrite(
                         ID,
                         EPOCH,
                         KEY,
                         CONTEXT,
                         Tombstone.TOMBSTONE,
-                        new QuorumTerms(3, new Count.Exactly(2), Quorum.Kind.SLOPPY),
+                        new QuorumSpec(3, new ReplicaCount.Exactly(2), Quorum.Kind.SLOPPY),
                         2_000),
                 "03" + HEAD + KEY_BYTES + "03" + "03" + "02" + "000007d0" + CONTEXT_BYTES + "00");
         assertLayout(
-                new Request.ForwardWrite(
+                new PeerRequest.ForwardWrite(
                         ID,
                         EPOCH,
                         KEY,
                         null,
                         Tombstone.TOMBSTONE,
-                        new QuorumTerms(3, Count.Word.QUORUM, Quorum.Kind.STRICT),
+                        new QuorumSpec(3, ReplicaCount.Word.QUORUM, Quorum.Kind.STRICT),
                         2_000),
                 "03" + HEAD + KEY_BYTES + "00" + "03" + "81" + "000007d0" + "00");
         assertLayout(
-                new Request.ForwardWrite(
+                new PeerRequest.ForwardWrite(
                         ID,
                         EPOCH,
                         KEY,
                         null,
                         new Content("t", new byte[] {9}),
-                        new QuorumTerms(3, new Count.Exactly(2), Quorum.Kind.STRICT),
+                        new QuorumSpec(3, new ReplicaCount.Exactly(2), Quorum.Kind.STRICT),
                         2_000),
                 "03"
                         + HEAD
@@ -136,26 +137,26 @@ class MessageLayoutTest {
                         + "01"
                         + "09");
         assertLayout(
-                new Request.ForwardWrite(
+                new PeerRequest.ForwardWrite(
                         ID,
                         EPOCH,
                         KEY,
                         null,
                         -1L,
                         Tombstone.TOMBSTONE,
-                        new QuorumTerms(3, new Count.Exactly(2), Quorum.Kind.STRICT),
+                        new QuorumSpec(3, new ReplicaCount.Exactly(2), Quorum.Kind.STRICT),
                         2_000,
                         false),
                 "03" + HEAD + KEY_BYTES + "04" + "03" + "02" + "000007d0" + "00" + "ff".repeat(8));
         assertLayout(
-                new Request.Deliver(ID, EPOCH, KEY, new SharedRecord(SIBLINGS, 3), 2_000),
+                new PeerRequest.Deliver(ID, EPOCH, KEY, new SharedRecord(SIBLINGS, 3), 2_000),
                 "06" + HEAD + KEY_BYTES + "03" + "000007d0" + SIBLINGS_BYTES);
     }
 
     @Test
     void layOutListings() {
         assertLayout(
-                new Request.ListKeys(
+                new PeerRequest.ListKeys(
                         ID,
                         EPOCH,
                         new PartitionId(63),
@@ -175,30 +176,32 @@ class MessageLayoutTest {
                         + "02"
                         + "0102");
         assertLayout(
-                new Request.ListKeys(ID, EPOCH, new PartitionId(63), "b", new byte[0], null, 100),
+                new PeerRequest.ListKeys(
+                        ID, EPOCH, new PartitionId(63), "b", new byte[0], null, 100),
                 "04" + HEAD + "003f" + "01" + "62" + "00" + "00000064" + "00");
         assertLayout(
-                new Reply.Keys(
+                new PeerReply.Keys(
                         ID, EPOCH, List.of(new byte[] {5}, new byte[] {6, 7}), new byte[] {8}),
                 "84" + HEAD + "01" + "02" + "01" + "05" + "02" + "0607" + "01" + "08");
-        assertLayout(new Reply.Keys(ID, EPOCH, List.of(), null), "84" + HEAD + "00" + "00");
-        assertLayout(new Reply.Keys(ID, EPOCH, List.of(), null, false), "84" + HEAD + "02" + "00");
+        assertLayout(new PeerReply.Keys(ID, EPOCH, List.of(), null), "84" + HEAD + "00" + "00");
+        assertLayout(
+                new PeerReply.Keys(ID, EPOCH, List.of(), null, false), "84" + HEAD + "02" + "00");
     }
 
     @Test
     void layOutReplies() {
         assertLayout(
-                new Reply.HeldReply(ID, EPOCH, new SharedRecord(SIBLINGS, 3), true),
+                new PeerReply.ReadReply(ID, EPOCH, new SharedRecord(SIBLINGS, 3), true),
                 "81" + HEAD + "01" + "03" + SIBLINGS_BYTES);
         assertLayout(
-                new Reply.HeldReply(ID, EPOCH, new SharedRecord(Siblings.NONE, 0), false),
+                new PeerReply.ReadReply(ID, EPOCH, new SharedRecord(Siblings.NONE, 0), false),
                 "81" + HEAD + "00" + "00" + "00000000");
-        assertLayout(new Reply.Stored(ID, EPOCH), "82" + HEAD);
-        assertLayout(new Reply.Delivered(ID, EPOCH, 7), "87" + HEAD + "00000007");
-        assertLayout(new Request.Probe(ID, EPOCH, new PartitionId(63)), "09" + HEAD + "003f");
-        assertLayout(new Reply.Present(ID, EPOCH), "8a" + HEAD);
-        assertLayout(new Request.ReportRequest(ID, EPOCH, "ab"), "0a" + HEAD + "026162");
-        assertLayout(new Reply.Reported(ID, EPOCH, "{}"), "8b" + HEAD + "027b7d");
+        assertLayout(new PeerReply.Stored(ID, EPOCH), "82" + HEAD);
+        assertLayout(new PeerReply.Delivered(ID, EPOCH, 7), "87" + HEAD + "00000007");
+        assertLayout(new PeerRequest.Probe(ID, EPOCH, new PartitionId(63)), "09" + HEAD + "003f");
+        assertLayout(new PeerReply.Present(ID, EPOCH), "8a" + HEAD);
+        assertLayout(new PeerRequest.ReportRequest(ID, EPOCH, "ab"), "0a" + HEAD + "026162");
+        assertLayout(new PeerReply.Reported(ID, EPOCH, "{}"), "8b" + HEAD + "027b7d");
     }
 
     @Test
@@ -281,13 +284,14 @@ class MessageLayoutTest {
         String head = "0000000000000000" + "0000000000000005" + "00000000000000ab";
         String marks = "0000000000000007";
         String progress = "0000000000000008" + "0000000000000009";
-        assertLayout(new Remember(EPOCH, 0xAB, 7, 8, 9), "a3" + head + marks + progress);
-        assertLayout(new Remembered(EPOCH, 0xAB, 7, 8, 9), "a4" + head + marks + progress);
-        assertLayout(new Position(EPOCH, 0xAB, 8, 9), "a5" + head + progress);
+        assertLayout(new WitnessRequest(EPOCH, 0xAB, 7, 8, 9), "a3" + head + marks + progress);
+        assertLayout(new WitnessReply(EPOCH, 0xAB, 7, 8, 9), "a4" + head + marks + progress);
+        assertLayout(new PositionReport(EPOCH, 0xAB, 8, 9), "a5" + head + progress);
 
-        assertThat(decoded("a3" + head + marks)).isEqualTo(new Remember(EPOCH, 0xAB, 7, 0, 0));
+        assertThat(decoded("a3" + head + marks))
+                .isEqualTo(new WitnessRequest(EPOCH, 0xAB, 7, 0, 0));
         assertThat(decoded("a4" + head + marks))
-                .isEqualTo(new Remembered(EPOCH, 0xAB, 7, Remembered.NO_POSITIONS, 0));
+                .isEqualTo(new WitnessReply(EPOCH, 0xAB, 7, WitnessReply.NO_POSITIONS, 0));
     }
 
     private static Message decoded(String hex) throws MalformedException {
@@ -298,19 +302,20 @@ class MessageLayoutTest {
     @Test
     void layOutRefusals() {
         List<String> codes = List.of("00", "01", "02", "03", "04", "05", "06", "07");
-        List<Reply.Reason> reasons =
+        List<PeerReply.Reason> reasons =
                 List.of(
-                        Reply.Reason.UNSUPPORTED,
-                        Reply.Reason.NOT_READY,
-                        Reply.Reason.OVERLOADED,
-                        Reply.Reason.FULL,
-                        Reply.Reason.EXPIRED,
-                        Reply.Reason.STORAGE_FAILED,
-                        Reply.Reason.MISDIRECTED,
-                        Reply.Reason.OTHER_EPOCH);
-        assertThat(reasons).containsExactly(Reply.Reason.values());
+                        PeerReply.Reason.UNSUPPORTED,
+                        PeerReply.Reason.NOT_READY,
+                        PeerReply.Reason.OVERLOADED,
+                        PeerReply.Reason.FULL,
+                        PeerReply.Reason.EXPIRED,
+                        PeerReply.Reason.STORAGE_FAILED,
+                        PeerReply.Reason.MISDIRECTED,
+                        PeerReply.Reason.OTHER_EPOCH);
+        assertThat(reasons).containsExactly(PeerReply.Reason.values());
         for (int i = 0; i < reasons.size(); i++) {
-            assertLayout(new Reply.Refused(ID, EPOCH, reasons.get(i)), "86" + HEAD + codes.get(i));
+            assertLayout(
+                    new PeerReply.Refused(ID, EPOCH, reasons.get(i)), "86" + HEAD + codes.get(i));
         }
     }
 
@@ -319,7 +324,7 @@ class MessageLayoutTest {
         assertLayout(
                 new WriteOutcome.Written(
                         CONTEXT,
-                        new Evidence(
+                        new QuorumReceipt(
                                 List.of(Target.primary(N1), new Target(N2, N1)), 2, N1, EPOCH)),
                 "00"
                         + CONTEXT_BYTES
@@ -332,7 +337,9 @@ class MessageLayoutTest {
                         + "01026e32026e31");
         assertLayout(
                 new WriteOutcome.Written(
-                        CONTEXT, new Evidence(List.of(Target.primary(N1)), 1, N1, EPOCH), 1_000L),
+                        CONTEXT,
+                        new QuorumReceipt(List.of(Target.primary(N1)), 1, N1, EPOCH),
+                        1_000L),
                 "0a"
                         + "00000000000003e8"
                         + CONTEXT_BYTES

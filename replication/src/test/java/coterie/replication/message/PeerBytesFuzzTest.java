@@ -3,20 +3,20 @@ package coterie.replication.message;
 import coterie.consensus.Bytes;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
-import coterie.replication.agreed.Address;
-import coterie.replication.agreed.AgreedCodec;
-import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.agreed.Command;
 import coterie.replication.agreed.Credential;
 import coterie.replication.agreed.Grant;
 import coterie.replication.agreed.HostPort;
+import coterie.replication.agreed.MemberAddress;
+import coterie.replication.agreed.MetadataCodec;
 import coterie.replication.api.BucketProperties;
-import coterie.replication.cluster.JoinAnswer;
 import coterie.replication.cluster.JoinCodec;
 import coterie.replication.cluster.JoinRequest;
+import coterie.replication.cluster.JoinResponse;
 import coterie.replication.paxos.DurableStateCodec;
 import coterie.replication.paxos.PaxosLog;
-import coterie.replication.rollback.Lives;
+import coterie.replication.rollback.RunHistory;
 import coterie.ring.ClusterId;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
@@ -38,8 +38,8 @@ class PeerBytesFuzzTest {
 
     private static final NodeId N1 = new NodeId("n1");
     private static final Member N2 = Member.of(new NodeId("n2"));
-    private static final Address ADDRESS =
-            new Address(new HostPort("::1", 1), new HostPort("h", 2));
+    private static final MemberAddress ADDRESS =
+            new MemberAddress(new HostPort("::1", 1), new HostPort("h", 2));
     private static final ClusterId ID = new ClusterId("00000000000000aa");
     private static final List<Command> COMMANDS =
             List.of(
@@ -71,21 +71,21 @@ class PeerBytesFuzzTest {
 
     @Test
     void whatIsAgreedOnIsReadOrRejected() {
-        AgreedState state = AgreedState.initial(Ring.initial(List.of(Member.of(N1)), 2));
+        ClusterMetadata state = ClusterMetadata.initial(Ring.initial(List.of(Member.of(N1)), 2));
         for (Command command : COMMANDS) {
             state = state.apply(command).state();
         }
         Snapshot log = Snapshot.initial(Voters.initial(List.of(N1)), Bytes.copyOf(new byte[3]));
 
         Fuzz.bytes(
-                Gen.oneOf(COMMANDS).map(AgreedCodec::encode),
-                AgreedCodec::decodeCommand,
+                Gen.oneOf(COMMANDS).map(MetadataCodec::encode),
+                MetadataCodec::decodeCommand,
                 MalformedException.class);
-        fuzz(AgreedCodec.encode(state), AgreedCodec::decodeState);
+        fuzz(MetadataCodec.encode(state), MetadataCodec::decodeState);
         fuzz(
                 DurableStateCodec.encode(PaxosLog.begin(log, new SplittableRandom(1))),
                 DurableStateCodec::decode);
-        fuzz(JoinCodec.encode(new JoinAnswer.Joined(ID, log)), JoinCodec::decodeAnswer);
+        fuzz(JoinCodec.encode(new JoinResponse.Joined(ID, log)), JoinCodec::decodeAnswer);
         fuzz(
                 JoinCodec.encode(new JoinRequest(N2, ADDRESS, N1, ID, JoinCodec.formats())),
                 JoinCodec::decodeRequest);
@@ -96,6 +96,6 @@ class PeerBytesFuzzTest {
                                         + "01000000000000000102"
                                         + "01026e31"
                                         + "01000000000000000304"),
-                Lives::decode);
+                RunHistory::decode);
     }
 }

@@ -5,16 +5,16 @@ import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.StrongRequest.Change;
-import coterie.replication.register.Answer;
+import coterie.replication.register.AcceptorReply;
+import coterie.replication.register.AcceptorRequest;
 import coterie.replication.register.Ballot;
 import coterie.replication.register.Condition;
-import coterie.replication.register.Fence;
+import coterie.replication.register.FencingToken;
 import coterie.replication.register.Intent;
-import coterie.replication.register.Memory;
-import coterie.replication.register.Question;
 import coterie.replication.register.Receipts;
+import coterie.replication.register.RecentWrites;
+import coterie.replication.register.RegisterState;
 import coterie.replication.register.RequestId;
-import coterie.replication.register.State;
 import coterie.replication.register.Version;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
@@ -63,25 +63,25 @@ final class RegisterExamples {
         return random.nextBoolean() ? content(random) : null;
     }
 
-    private static @Nullable Fence fence(SplittableGenerator random) {
-        return random.nextBoolean() ? new Fence(LOCKS.from(random), positive(random)) : null;
+    private static @Nullable FencingToken fence(SplittableGenerator random) {
+        return random.nextBoolean() ? new FencingToken(LOCKS.from(random), positive(random)) : null;
     }
 
-    private static State state(SplittableGenerator random) {
-        List<Memory.Run> runs =
+    private static RegisterState state(SplittableGenerator random) {
+        List<RecentWrites.Run> runs =
                 Stream.generate(() ->
-                                new Memory.Run(
+                                new RecentWrites.Run(
                                         ballot(random),
                                         random.nextLong(),
                                         positive(random),
                                         positive(random)))
                         .limit(random.nextInt(5))
                         .toList();
-        return new State(
+        return new RegisterState(
                 random.nextBoolean() ? version(random) : null,
                 maybe(random),
                 fence(random),
-                new Memory(runs, ballot(random)),
+                new RecentWrites(runs, ballot(random)),
                 random.nextBoolean() ? Receipts.NONE : receipts(random),
                 random.nextBoolean() ? null : intent(random));
     }
@@ -101,24 +101,25 @@ final class RegisterExamples {
                 ballot(random));
     }
 
-    private static Question request(SplittableGenerator random) {
+    private static AcceptorRequest request(SplittableGenerator random) {
         return switch (random.nextInt(6)) {
-            case 0 -> random.nextBoolean() ? Question.Read.READ : Question.Read.OUTLINE;
-            case 1 -> new Question.Prepare(ballot(random));
-            case 2 -> new Question.Copy(ballot(random), state(random));
-            case 3 -> new Question.Hold(ballot(random));
-            case 4 -> new Question.Drop(ballot(random));
-            default -> new Question.Accept(ballot(random), state(random), ballot(random));
+            case 0 ->
+                    random.nextBoolean() ? AcceptorRequest.Read.READ : AcceptorRequest.Read.OUTLINE;
+            case 1 -> new AcceptorRequest.Prepare(ballot(random));
+            case 2 -> new AcceptorRequest.Copy(ballot(random), state(random));
+            case 3 -> new AcceptorRequest.Hold(ballot(random));
+            case 4 -> new AcceptorRequest.Drop(ballot(random));
+            default -> new AcceptorRequest.Accept(ballot(random), state(random), ballot(random));
         };
     }
 
-    private static Answer answer(SplittableGenerator random) {
+    private static AcceptorReply answer(SplittableGenerator random) {
         return switch (random.nextInt(4)) {
-            case 0 -> new Answer.Voted(random.nextBoolean());
-            case 1 -> new Answer.Refused(ballot(random));
-            case 2 -> new Answer.Holds(random.nextBoolean());
+            case 0 -> new AcceptorReply.Voted(random.nextBoolean());
+            case 1 -> new AcceptorReply.Refused(ballot(random));
+            case 2 -> new AcceptorReply.Holds(random.nextBoolean());
             default ->
-                    new Answer.Known(
+                    new AcceptorReply.Known(
                             ballot(random),
                             random.nextBoolean(),
                             random.nextBoolean(),
@@ -156,7 +157,9 @@ final class RegisterExamples {
             case 3 ->
                     new StrongOutcome.ConditionFailed(
                             random.nextBoolean() ? version(random) : null);
-            case 4 -> new StrongOutcome.Fenced(new Fence(LOCKS.from(random), positive(random)));
+            case 4 ->
+                    new StrongOutcome.Fenced(
+                            new FencingToken(LOCKS.from(random), positive(random)));
             case 5 -> new RegisterOutcome.Seen(state(random), new Epoch(1 + random.nextInt(1_000)));
             case 6 -> new Failure.Contended(KEYS.from(random));
             default -> new Failure.QuorumNotMet(2, 1, List.of(), Failure.Outcome.NOTHING_DONE);
@@ -175,7 +178,7 @@ final class RegisterExamples {
             case 9 -> new RegisterReply.Behind(id, epoch, List.of(KEYS.from(random)));
             case 6 ->
                     new RegisterRequest.ListRegisters(
-                            new Request.ListKeys(
+                            new PeerRequest.ListKeys(
                                     id,
                                     epoch,
                                     PartitionId.of(random.nextInt(4_096)),
@@ -209,7 +212,8 @@ final class RegisterExamples {
                             List.of(
                                     new RegisterReply.Registers.Held(
                                             KEYS.from(random),
-                                            new Question.Copy(ballot(random), state(random)))),
+                                            new AcceptorRequest.Copy(
+                                                    ballot(random), state(random)))),
                             random.nextBoolean() ? KEYS.from(random) : null);
             case 0 ->
                     new RegisterRequest.Ask(
@@ -223,8 +227,8 @@ final class RegisterExamples {
                             fence(random),
                             timeoutMillis,
                             random.nextBoolean());
-            case 2 -> new RegisterReply.Said(id, epoch, answer(random));
-            default -> new RegisterReply.Settled(id, epoch, outcome(random));
+            case 2 -> new RegisterReply.AcceptorResponse(id, epoch, answer(random));
+            default -> new RegisterReply.ProposeReply(id, epoch, outcome(random));
         };
     }
 }

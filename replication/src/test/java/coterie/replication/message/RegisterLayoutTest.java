@@ -8,16 +8,16 @@ import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.StrongRequest.Change;
-import coterie.replication.register.Answer;
+import coterie.replication.register.AcceptorReply;
+import coterie.replication.register.AcceptorRequest;
 import coterie.replication.register.Ballot;
 import coterie.replication.register.Condition;
-import coterie.replication.register.Fence;
+import coterie.replication.register.FencingToken;
 import coterie.replication.register.Intent;
-import coterie.replication.register.Memory;
-import coterie.replication.register.Question;
 import coterie.replication.register.Receipts;
+import coterie.replication.register.RecentWrites;
+import coterie.replication.register.RegisterState;
 import coterie.replication.register.RequestId;
-import coterie.replication.register.State;
 import coterie.replication.register.Version;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
@@ -44,14 +44,15 @@ class RegisterLayoutTest {
     private static final String VERSION_BYTES = "00000000000000b2" + "07";
     private static final Content CONTENT = new Content("t", "v".getBytes(UTF_8));
     private static final String CONTENT_BYTES = "01" + "0174" + "0176";
-    private static final Fence FENCE = new Fence("l", 300);
+    private static final FencingToken FENCE = new FencingToken("l", 300);
     private static final String FENCE_BYTES = "016c" + "ac02";
-    private static final State STATE =
-            new State(
+    private static final RegisterState STATE =
+            new RegisterState(
                     VERSION,
                     CONTENT,
                     FENCE,
-                    new Memory(List.of(new Memory.Run(BALLOT, 0xB2, 6, 7)), Ballot.NONE));
+                    new RecentWrites(
+                            List.of(new RecentWrites.Run(BALLOT, 0xB2, 6, 7)), Ballot.NONE));
     private static final String STATE_BYTES =
             "01"
                     + VERSION_BYTES
@@ -70,26 +71,33 @@ class RegisterLayoutTest {
     void layOutRequests() {
         String head = "20" + HEAD + KEY_BYTES + "000003e8";
         assertLayout(
-                new RegisterRequest.Ask(0x102, EPOCH, KEY, Question.Read.READ, 1_000), head + "00");
+                new RegisterRequest.Ask(0x102, EPOCH, KEY, AcceptorRequest.Read.READ, 1_000),
+                head + "00");
         assertLayout(
-                new RegisterRequest.Ask(0x102, EPOCH, KEY, new Question.Prepare(BALLOT), 1_000),
+                new RegisterRequest.Ask(
+                        0x102, EPOCH, KEY, new AcceptorRequest.Prepare(BALLOT), 1_000),
                 head + "01" + BALLOT_BYTES);
         assertLayout(
                 new RegisterRequest.Ask(
-                        0x102, EPOCH, KEY, new Question.Accept(BALLOT, STATE, BALLOT), 1_000),
+                        0x102,
+                        EPOCH,
+                        KEY,
+                        new AcceptorRequest.Accept(BALLOT, STATE, BALLOT),
+                        1_000),
                 head + "02" + BALLOT_BYTES + STATE_BYTES + BALLOT_BYTES);
     }
 
     @Test
     void layOutAnswers() {
         assertLayout(
-                new RegisterReply.Said(0x102, EPOCH, new Answer.Known(BALLOT, true, true, STATE)),
+                new RegisterReply.AcceptorResponse(
+                        0x102, EPOCH, new AcceptorReply.Known(BALLOT, true, true, STATE)),
                 "b0" + HEAD + "00" + "03" + BALLOT_BYTES + STATE_BYTES);
         assertLayout(
-                new RegisterReply.Said(0x102, EPOCH, new Answer.Voted(true)),
+                new RegisterReply.AcceptorResponse(0x102, EPOCH, new AcceptorReply.Voted(true)),
                 "b0" + HEAD + "01" + "01");
         assertLayout(
-                new RegisterReply.Said(0x102, EPOCH, new Answer.Refused(BALLOT)),
+                new RegisterReply.AcceptorResponse(0x102, EPOCH, new AcceptorReply.Refused(BALLOT)),
                 "b0" + HEAD + "02" + BALLOT_BYTES);
     }
 
@@ -105,10 +113,10 @@ class RegisterLayoutTest {
                 new RegisterRequest.Propose(0x102, EPOCH, KEY, null, null, 1_000, false),
                 "21" + HEAD + KEY_BYTES + "000003e8" + "00" + "00" + "00");
         assertLayout(
-                new RegisterReply.Settled(0x102, EPOCH, new StrongOutcome.Changed(VERSION)),
+                new RegisterReply.ProposeReply(0x102, EPOCH, new StrongOutcome.Changed(VERSION)),
                 "b1" + HEAD + "02" + "01" + VERSION_BYTES);
         assertLayout(
-                new RegisterReply.Settled(0x102, EPOCH, new StrongOutcome.Fenced(FENCE)),
+                new RegisterReply.ProposeReply(0x102, EPOCH, new StrongOutcome.Fenced(FENCE)),
                 "b1" + HEAD + "05" + FENCE_BYTES);
     }
 
@@ -117,7 +125,8 @@ class RegisterLayoutTest {
         byte[] k = "k".getBytes(UTF_8);
         assertLayout(
                 new RegisterRequest.ListRegisters(
-                        new Request.ListKeys(0x102, EPOCH, new PartitionId(63), "b", k, k, 100)),
+                        new PeerRequest.ListKeys(
+                                0x102, EPOCH, new PartitionId(63), "b", k, k, 100)),
                 "23" + HEAD + "003f" + "0162" + "01" + "00000064" + "016b" + "016b");
         assertLayout(
                 new RegisterReply.Listed(
@@ -154,8 +163,8 @@ class RegisterLayoutTest {
     void layOutReceipts() {
         Receipts.Receipt receipt =
                 new Receipts.Receipt(new RequestId(1, 2, 3), BALLOT, true, VERSION);
-        State state =
-                new State(
+        RegisterState state =
+                new RegisterState(
                         VERSION,
                         CONTENT,
                         FENCE,
@@ -164,7 +173,8 @@ class RegisterLayoutTest {
                         null);
         String id = "0000000000000001" + "0000000000000002" + "0000000000000003";
         assertLayout(
-                new RegisterReply.Said(0x102, EPOCH, new Answer.Known(BALLOT, true, true, state)),
+                new RegisterReply.AcceptorResponse(
+                        0x102, EPOCH, new AcceptorReply.Known(BALLOT, true, true, state)),
                 ("b0" + HEAD + "0003" + BALLOT_BYTES)
                         + ("05" + STATE_BYTES.substring(2))
                         + (BALLOT_BYTES + "01" + "03" + id + BALLOT_BYTES + VERSION_BYTES));
@@ -186,9 +196,10 @@ class RegisterLayoutTest {
                 assertLayout(
                         new RegisterRequest.Propose(0x102, EPOCH, KEY, step, null, 1_000, false),
                         "21" + HEAD + KEY_BYTES + "000003e8" + bytes + "00" + "00"));
-        State held = new State(VERSION, CONTENT, FENCE, STATE.memory(), Receipts.NONE, intent);
+        RegisterState held =
+                new RegisterState(VERSION, CONTENT, FENCE, STATE.memory(), Receipts.NONE, intent);
         assertLayout(
-                new RegisterReply.Settled(0x102, EPOCH, new RegisterOutcome.Seen(held, EPOCH)),
+                new RegisterReply.ProposeReply(0x102, EPOCH, new RegisterOutcome.Seen(held, EPOCH)),
                 "b1" + HEAD + "07" + "09" + STATE_BYTES.substring(2) + intentBytes + "05");
     }
 }

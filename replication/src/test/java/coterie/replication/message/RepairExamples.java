@@ -4,8 +4,8 @@ import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.property.Gen;
-import coterie.storage.Collect;
-import coterie.storage.Expected;
+import coterie.storage.ExpectedVersion;
+import coterie.storage.Purge;
 import coterie.storage.SharedRecord;
 import coterie.storage.merkle.TreeShape;
 import coterie.storage.merkle.VersionDigest;
@@ -25,8 +25,8 @@ final class RepairExamples {
             Gen.texts("aZ09._-", 1, Key.MAX_BUCKET_LENGTH)
                     .flatMap(bucket -> Gen.bytes(1, 40).map(bytes -> Key.of(bucket, bytes)));
 
-    private static final Gen<Expected> VERSIONS =
-            KEYS.flatMap(key -> DIGESTS.map(digest -> new Expected(key, digest)));
+    private static final Gen<ExpectedVersion> VERSIONS =
+            KEYS.flatMap(key -> DIGESTS.map(digest -> new ExpectedVersion(key, digest)));
 
     private static final Gen<RepairReply.Copy> COPIES =
             random ->
@@ -41,8 +41,8 @@ final class RepairExamples {
                             ? CausalContext.EMPTY
                             : MessageExamples.siblings(random).context();
 
-    private static final Gen<Collect> COLLECTS =
-            random -> new Collect(VERSIONS.from(random), CONTEXTS.from(random));
+    private static final Gen<Purge> COLLECTS =
+            random -> new Purge(VERSIONS.from(random), CONTEXTS.from(random));
 
     private RepairExamples() {}
 

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
-import coterie.storage.Collect;
-import coterie.storage.Expected;
+import coterie.storage.ExpectedVersion;
+import coterie.storage.Purge;
 import coterie.storage.SharedRecord;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
@@ -37,7 +37,7 @@ class RepairLayoutTest {
     private static final VersionDigest DIGEST = new VersionDigest(0xA, 0xB);
     private static final String DIGEST_BYTES = "000000000000000a" + "000000000000000b";
     private static final String NO_SIBLINGS = "00000000";
-    private static final Expected VERSION = new Expected(KEY, DIGEST);
+    private static final ExpectedVersion VERSION = new ExpectedVersion(KEY, DIGEST);
 
     private static final CausalContext IDLE =
             CausalContext.of(List.of(new Dot(new Actor(0xC, 2), 5)), List.of());
@@ -71,7 +71,7 @@ class RepairLayoutTest {
                         PARTITION,
                         RepairRequest.Phase.AGREE,
                         null,
-                        List.of(new Collect(VERSION))),
+                        List.of(new Purge(VERSION))),
                 "13" + HEAD + "003f" + "00" + "00" + "01" + KEY_BYTES + DIGEST_BYTES);
         assertLayout(
                 new RepairRequest.CollectTombstones(
@@ -97,7 +97,7 @@ class RepairLayoutTest {
                         PARTITION,
                         RepairRequest.Phase.AGREE,
                         null,
-                        List.of(new Collect(VERSION, IDLE))),
+                        List.of(new Purge(VERSION, IDLE))),
                 "17"
                         + HEAD
                         + "003f"

@@ -14,7 +14,7 @@ import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
 import coterie.consensus.member.DurableState;
 import coterie.consensus.member.MemberMessage;
-import coterie.consensus.member.Persist;
+import coterie.consensus.member.StateWrite;
 import coterie.consensus.paxos.AcceptorState;
 import coterie.consensus.paxos.Ballot;
 import coterie.consensus.paxos.PaxosMessage;
@@ -204,11 +204,11 @@ class PaxosCodecTest {
     void aStateIsLaidOutForKeeps() {
         DurableState state =
                 DurableState.fresh(Snapshot.initial(Voters.initial(List.of(N1)), Bytes.EMPTY), 5)
-                        .with(new Persist.Noted(N2, 5))
-                        .with(new Persist.Enrolled())
-                        .with(new Persist.Chosen(LogSlot.FIRST, COMMAND))
+                        .with(new StateWrite.Noted(N2, 5))
+                        .with(new StateWrite.Enrolled())
+                        .with(new StateWrite.Chosen(LogSlot.FIRST, COMMAND))
                         .with(
-                                new Persist.Voted(
+                                new StateWrite.Voted(
                                         new AcceptorState(
                                                 BALLOT, new Vote(SLOT, BALLOT, COMMAND))));
         String initial = "00" + "01" + "026e31" + "0000000000000000" + "00" + "00";

@@ -25,7 +25,12 @@ class CellsFuzzTest {
         PartitionState partition = PartitionState.initial(2, PartitionState.Part.MEMBER);
         Register register =
                 new Register(
-                        2, BALLOT, BALLOT, true, Register.Knowledge.WHOLE, State.absent(BALLOT));
+                        2,
+                        BALLOT,
+                        BALLOT,
+                        true,
+                        Register.Knowledge.WHOLE,
+                        RegisterState.absent(BALLOT));
         Fuzz.bytes(
                 _ -> bytes(out -> RegisterCodec.encode(out, register)),
                 bytes -> RegisterCodec.decodeRegister(new Input(bytes)),

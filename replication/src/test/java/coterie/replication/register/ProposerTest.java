@@ -15,7 +15,7 @@ class ProposerTest {
     private static final Content CONTENT = new Content("text/plain", new byte[] {1});
 
     private final List<Proposal> looking = new ArrayList<>();
-    private final List<Question> asked = new ArrayList<>();
+    private final List<AcceptorRequest> asked = new ArrayList<>();
     private final Proposer proposer = new Proposer(new Port());
     private final PartitionState partition = PartitionState.initial(1, PartitionState.Part.MEMBER);
     private Acceptor replica = new Acceptor(partition, null, true);
@@ -29,8 +29,8 @@ class ProposerTest {
         }
 
         @Override
-        public Electorate electorate() {
-            return new Electorate(List.of(List.of(REPLICA)));
+        public AcceptorSet electorate() {
+            return new AcceptorSet(List.of(List.of(REPLICA)));
         }
 
         @Override
@@ -39,7 +39,7 @@ class ProposerTest {
         }
 
         @Override
-        public void ask(Question request) {
+        public void ask(AcceptorRequest request) {
             asked.add(request);
         }
 
@@ -51,75 +51,77 @@ class ProposerTest {
 
     private void answerAll() {
         while (!asked.isEmpty()) {
-            Question request = asked.removeFirst();
-            Answer answer = replica.answer(request);
+            AcceptorRequest request = asked.removeFirst();
+            AcceptorReply answer = replica.answer(request);
             replica = new Acceptor(replica.partition(), replica.register(), true);
             proposer.answered(REPLICA, request, answer);
         }
     }
 
-    private static Proposal write(long number, Condition condition, List<Outcome> outcomes) {
+    private static Proposal write(long number, Condition condition, List<RegisterResult> outcomes) {
         Version version = new Version(1, number);
-        return new Proposal(new Wish.Write(version, condition, CONTENT, null), outcomes::add);
+        return new Proposal(
+                new RegisterOperation.Write(version, condition, CONTENT, null), outcomes::add);
     }
 
     @Test
     void whatWasGivenUpBeforeAnyVoteNeverTakesEffect() {
-        List<Outcome> first = new ArrayList<>();
+        List<RegisterResult> first = new ArrayList<>();
         proposer.propose(write(1, Condition.Always.ALWAYS, first));
         answerAll();
-        assertThat(first).containsExactly(new Outcome.Written(new Version(1, 1)));
+        assertThat(first).containsExactly(new RegisterResult.Written(new Version(1, 1)));
 
-        List<Outcome> second = new ArrayList<>();
+        List<RegisterResult> second = new ArrayList<>();
         Proposal late = write(2, Condition.Absent.ABSENT, second);
         proposer.propose(late);
         assertThat(looking).containsExactly(late);
         proposer.withdraw(late);
-        assertThat(second).containsExactly(Outcome.NotDone.NOT_DONE);
+        assertThat(second).containsExactly(RegisterResult.NotDone.NOT_DONE);
 
         proposer.propose(
                 new Proposal(
-                        new Wish.Write(new Version(1, 3), Condition.Always.ALWAYS, null, null),
+                        new RegisterOperation.Write(
+                                new Version(1, 3), Condition.Always.ALWAYS, null, null),
                         _ -> {}));
         proposer.settle(late);
         answerAll();
 
-        Answer.Known known = (Answer.Known) replica.answer(Question.Read.READ);
+        AcceptorReply.Known known = (AcceptorReply.Known) replica.answer(AcceptorRequest.Read.READ);
         assertThat(known.state().version()).isEqualTo(new Version(1, 3));
         assertThat(proposer.isBusy()).isFalse();
     }
 
-    private State held() {
-        return ((Answer.Known) replica.answer(Question.Read.READ)).state();
+    private RegisterState held() {
+        return ((AcceptorReply.Known) replica.answer(AcceptorRequest.Read.READ)).state();
     }
 
-    private void read(Fence fence, List<Outcome> outcomes) {
-        proposer.propose(new Proposal(new Wish.Read(fence), outcomes::add));
+    private void read(FencingToken fence, List<RegisterResult> outcomes) {
+        proposer.propose(new Proposal(new RegisterOperation.Read(fence), outcomes::add));
         answerAll();
     }
 
     @Test
     void aReadIsAnsweredOnceItsTokenIsRecorded() {
-        List<Outcome> outcomes = new ArrayList<>();
+        List<RegisterResult> outcomes = new ArrayList<>();
         proposer.propose(write(1, Condition.Always.ALWAYS, outcomes));
         answerAll();
-        Fence fence = new Fence("lock", 5);
+        FencingToken fence = new FencingToken("lock", 5);
 
-        proposer.propose(new Proposal(new Wish.Read(fence), outcomes::add));
+        proposer.propose(new Proposal(new RegisterOperation.Read(fence), outcomes::add));
         assertThat(outcomes).hasSize(1);
         answerAll();
 
         assertThat(held().fence()).isEqualTo(fence);
         assertThat(held().version()).isEqualTo(new Version(1, 1));
-        assertThat(outcomes).hasSize(2).last().isEqualTo(new Outcome.Found(held()));
+        assertThat(outcomes).hasSize(2).last().isEqualTo(new RegisterResult.Found(held()));
     }
 
     @Test
     void aReadWhoseTokenIsRecordedChangesNothing() {
-        Fence fence = new Fence("lock", 5);
+        FencingToken fence = new FencingToken("lock", 5);
         read(fence, new ArrayList<>());
 
-        Proposal again = new Proposal(new Wish.Read(fence), _ -> {});
+        Proposal again = new Proposal(new RegisterOperation.Read(fence), _ -> {});
         proposer.propose(again);
 
         assertThat(asked).isEmpty();
@@ -128,14 +130,17 @@ class ProposerTest {
 
     @Test
     void aGuardedTombstoneIsNotForgotten() {
-        read(new Fence("lock", 5), new ArrayList<>());
-        Wish delete = new Wish.Write(new Version(1, 1), Condition.Always.ALWAYS, null, null);
+        read(new FencingToken("lock", 5), new ArrayList<>());
+        RegisterOperation delete =
+                new RegisterOperation.Write(new Version(1, 1), Condition.Always.ALWAYS, null, null);
         proposer.propose(new Proposal(delete, _ -> {}));
         answerAll();
-        Ballot ballot = ((Answer.Known) replica.answer(Question.Read.READ)).ballot();
+        Ballot ballot = ((AcceptorReply.Known) replica.answer(AcceptorRequest.Read.READ)).ballot();
 
-        assertThat(replica.answer(new Question.Hold(ballot))).isEqualTo(new Answer.Holds(false));
-        assertThat(replica.answer(new Question.Drop(ballot))).isEqualTo(new Answer.Holds(false));
-        assertThat(held().fence()).isEqualTo(new Fence("lock", 5));
+        assertThat(replica.answer(new AcceptorRequest.Hold(ballot)))
+                .isEqualTo(new AcceptorReply.Holds(false));
+        assertThat(replica.answer(new AcceptorRequest.Drop(ballot)))
+                .isEqualTo(new AcceptorReply.Holds(false));
+        assertThat(held().fence()).isEqualTo(new FencingToken("lock", 5));
     }
 }

@@ -3,7 +3,7 @@ package coterie.replication.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import coterie.replication.message.Reply;
+import coterie.replication.message.PeerReply;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
@@ -34,7 +34,8 @@ class RepliesTest {
 
     private void add(Target from, Siblings siblings) {
         replies.add(
-                from, new Reply.HeldReply(1, new Epoch(1), new SharedRecord(siblings, 3), true));
+                from,
+                new PeerReply.ReadReply(1, new Epoch(1), new SharedRecord(siblings, 3), true));
     }
 
     @Test

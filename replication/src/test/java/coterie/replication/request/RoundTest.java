@@ -84,7 +84,7 @@ class RoundTest {
                         heard.put(node, answer.counts());
                         one = heard(one, node, state);
                         joint = heard(joint, node, state);
-                        Progress first = oracle(story.one(), heard);
+                        QuorumProgress first = oracle(story.one(), heard);
                         assertThat(one.progress()).isEqualTo(first);
                         assertThat(joint.progress())
                                 .isEqualTo(both(first, oracle(story.other(), heard)));
@@ -92,7 +92,7 @@ class RoundTest {
                 });
     }
 
-    private static Progress oracle(ReplicaSet set, Map<NodeId, Boolean> heard) {
+    private static QuorumProgress oracle(ReplicaSet set, Map<NodeId, Boolean> heard) {
         boolean someFutureMeets = false;
         boolean everyFutureMeets = true;
         long open = set.primaries().stream().filter(node -> !heard.containsKey(node)).count();
@@ -103,15 +103,15 @@ class RoundTest {
             everyFutureMeets &= meets;
         }
         return everyFutureMeets
-                ? Progress.MET
-                : someFutureMeets ? Progress.PENDING : Progress.IMPOSSIBLE;
+                ? QuorumProgress.MET
+                : someFutureMeets ? QuorumProgress.PENDING : QuorumProgress.IMPOSSIBLE;
     }
 
-    private static Progress both(Progress one, Progress other) {
-        if (one == Progress.IMPOSSIBLE || other == Progress.IMPOSSIBLE) {
-            return Progress.IMPOSSIBLE;
+    private static QuorumProgress both(QuorumProgress one, QuorumProgress other) {
+        if (one == QuorumProgress.IMPOSSIBLE || other == QuorumProgress.IMPOSSIBLE) {
+            return QuorumProgress.IMPOSSIBLE;
         }
-        return one == Progress.MET ? other : one;
+        return one == QuorumProgress.MET ? other : one;
     }
 
     @Test
@@ -157,10 +157,10 @@ class RoundTest {
         assertThat(late.expected()).isEqualTo(1);
         assertThat(late.deserted()).containsExactly(B, C);
         assertThat(late.standInFor(B, _ -> true)).isEqualTo(D_FOR_B);
-        assertThat(late.progress()).isEqualTo(Progress.PENDING);
+        assertThat(late.progress()).isEqualTo(QuorumProgress.PENDING);
 
-        assertThat(heard(late, B, ReplicaState.OK).progress()).isEqualTo(Progress.MET);
-        assertThat(late.with(D_FOR_B, ReplicaState.OK).progress()).isEqualTo(Progress.MET);
+        assertThat(heard(late, B, ReplicaState.OK).progress()).isEqualTo(QuorumProgress.MET);
+        assertThat(late.with(D_FOR_B, ReplicaState.OK).progress()).isEqualTo(QuorumProgress.MET);
     }
 
     @Test
@@ -168,7 +168,7 @@ class RoundTest {
         Round round = sloppy(3).with(D_FOR_B, ReplicaState.OK);
         round = heard(heard(round, B, ReplicaState.OK), A, ReplicaState.OK);
 
-        assertThat(round.progress()).isEqualTo(Progress.PENDING);
+        assertThat(round.progress()).isEqualTo(QuorumProgress.PENDING);
         assertThat(round.counted()).containsExactly(D_FOR_B, Target.primary(A));
     }
 
@@ -182,18 +182,18 @@ class RoundTest {
     @Test
     void anUnverifiedAnswerNeverCountsInAStrictQuorum() {
         Round round = heard(strict(2), A, ReplicaState.UNVERIFIED);
-        assertThat(round.progress()).isEqualTo(Progress.PENDING);
+        assertThat(round.progress()).isEqualTo(QuorumProgress.PENDING);
         assertThat(heard(round, B, ReplicaState.UNVERIFIED).progress())
-                .isEqualTo(Progress.IMPOSSIBLE);
+                .isEqualTo(QuorumProgress.IMPOSSIBLE);
     }
 
     @Test
     void inASloppyQuorumItCountsWhereNoBetterAnswerCanCome() {
         Round round = heard(heard(sloppy(2), A, ReplicaState.UNVERIFIED), B, ReplicaState.OK);
-        assertThat(round.progress()).isEqualTo(Progress.PENDING);
+        assertThat(round.progress()).isEqualTo(QuorumProgress.PENDING);
 
         Round failed = heard(round, C, ReplicaState.FAILED);
-        assertThat(failed.progress()).isEqualTo(Progress.MET);
+        assertThat(failed.progress()).isEqualTo(QuorumProgress.MET);
         assertThat(failed.counted()).containsExactly(Target.primary(B), Target.primary(A));
         assertThat(heard(round, C, ReplicaState.OK).counted())
                 .containsExactly(Target.primary(B), Target.primary(C));

@@ -2,7 +2,7 @@ package coterie.replication.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.message.Reply;
+import coterie.replication.message.PeerReply;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.property.Gen;
@@ -29,7 +29,7 @@ class RecentRepliesTest {
     private static final class Both {
         private final RecentReplies recent = new RecentReplies();
         private final SequencedMap<Origin, Added> requests = new LinkedHashMap<>();
-        private final Map<Long, Reply> replies = new HashMap<>();
+        private final Map<Long, PeerReply> replies = new HashMap<>();
         private final List<Long> unanswered = new ArrayList<>();
 
         void receive(Origin origin, long nanos) {
@@ -50,7 +50,7 @@ class RecentRepliesTest {
         void answerOne(SplittableRandom random) {
             if (!unanswered.isEmpty()) {
                 long number = unanswered.remove(random.nextInt(unanswered.size()));
-                Reply reply = new Reply.Stored(number, new Epoch(1));
+                PeerReply reply = new PeerReply.Stored(number, new Epoch(1));
                 recent.answered(number, reply);
                 replies.put(number, reply);
             }

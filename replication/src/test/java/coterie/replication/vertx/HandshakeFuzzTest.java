@@ -47,8 +47,8 @@ class HandshakeFuzzTest {
         List<Buffer> sound =
                 List.of(
                         of(Fixture.N2).hello(0),
-                        StrangerFrame.ask(new byte[9]),
-                        HandshakeFrame.rejection(RefusalReason.OTHER, "no"));
+                        NonMemberFrame.ask(new byte[9]),
+                        HandshakeFrame.rejection(RejectionReason.OTHER, "no"));
         Fuzz.bytes(
                 Gen.oneOf(sound).map(Buffer::getBytes),
                 frames ->
@@ -67,7 +67,7 @@ class HandshakeFuzzTest {
                 List.of("S".repeat(65)),
                 text -> {
                     EmbeddedChannel listener =
-                            new EmbeddedChannel(SecretProof.listening(List.of("secret")));
+                            new EmbeddedChannel(SharedSecretHandshake.listening(List.of("secret")));
                     try {
                         listener.writeInbound(Unpooled.copiedBuffer(text, ISO_8859_1));
                     } finally {

@@ -91,7 +91,8 @@ class HandshakeTest {
         assertThat(
                         HexFormat.of()
                                 .formatHex(
-                                        HandshakeFrame.rejection(RefusalReason.OTHER_CLUSTER, "no")
+                                        HandshakeFrame.rejection(
+                                                        RejectionReason.OTHER_CLUSTER, "no")
                                                 .getBytes()))
                 .isEqualTo("0000000d" + "436f7465" + "03" + "0001" + "0000" + "03" + "02" + "6e6f");
     }
@@ -142,7 +143,7 @@ class HandshakeTest {
                 new TreeMap<>(Map.of(N1, new HostPort("h", 1), N2, new HostPort("h", portOfN2))),
                 0,
                 settings.limits(),
-                PeerGuard.NONE,
+                PeerAuthenticator.NONE,
                 false);
     }
 
@@ -155,7 +156,7 @@ class HandshakeTest {
         assertThat(RawPeer.handshake(initial(N1, 3)).judge(hello, 0, hello.length))
                 .isEqualTo(
                         new Handshake.Refused(
-                                RefusalReason.OTHER_FOUNDERS,
+                                RejectionReason.OTHER_FOUNDERS,
                                 "the cluster cannot form: --cluster must be the same list on each"
                                         + " initial member, but node n2 was given a different address"
                                         + " for n2 than n1, which was given h:3"));
@@ -189,7 +190,7 @@ class HandshakeTest {
                 new TreeMap<>(Map.of(N1, ofN1.advertised(), N2, new HostPort("h", 3))),
                 0,
                 ofN1.limits(),
-                PeerGuard.NONE,
+                PeerAuthenticator.NONE,
                 false);
     }
 
@@ -215,7 +216,7 @@ class HandshakeTest {
         assertThat(judge.judge(foreign, 0, foreign.length))
                 .isEqualTo(
                         new Handshake.Refused(
-                                RefusalReason.OTHER_CLUSTER,
+                                RejectionReason.OTHER_CLUSTER,
                                 "node n2 belongs to cluster 00000000000000aa,"
                                         + " and n1 to cluster 00000000deadbeef"));
     }
@@ -232,7 +233,7 @@ class HandshakeTest {
                 settings.initialMembers(),
                 life,
                 settings.limits(),
-                PeerGuard.NONE,
+                PeerAuthenticator.NONE,
                 false);
     }
 
@@ -248,7 +249,7 @@ class HandshakeTest {
                     .isInstanceOfSatisfying(
                             Handshake.RefusedByPeer.class,
                             rejected -> {
-                                assertThat(rejected.reason()).isEqualTo(RefusalReason.RUNS_TWICE);
+                                assertThat(rejected.reason()).isEqualTo(RejectionReason.RUNS_TWICE);
                                 assertThat(rejected.detail())
                                         .contains("node n2 is already running");
                             });
@@ -270,7 +271,7 @@ class HandshakeTest {
         assertThat(judge(hello))
                 .isEqualTo(
                         new Handshake.Refused(
-                                RefusalReason.INCOMPATIBLE_VERSION,
+                                RejectionReason.INCOMPATIBLE_VERSION,
                                 "protocol 2.0 is incompatible with protocol 1.0"));
     }
 
@@ -279,7 +280,7 @@ class HandshakeTest {
         assertThat(judge(helloOf(fixture.settings(OTHER, N2, Fixture.LIMITS))))
                 .isEqualTo(
                         new Handshake.Refused(
-                                RefusalReason.OTHER_CLUSTER,
+                                RejectionReason.OTHER_CLUSTER,
                                 "node n2 belongs to cluster 00000000deadbeef, and n1 to cluster"
                                         + " 00000000c07e21e0"));
     }
@@ -289,11 +290,11 @@ class HandshakeTest {
         assertThat(judge(helloOf(fixture.settings(new NodeId("n9")))))
                 .isEqualTo(
                         new Handshake.Refused(
-                                RefusalReason.UNKNOWN_NODE,
+                                RejectionReason.UNKNOWN_NODE,
                                 "node n9 is not a member of the cluster"));
         assertThat(judge(helloOf(fixture.settings(N1))))
                 .isEqualTo(
-                        new Handshake.Refused(RefusalReason.SAME_NODE, "both sides are node n1"));
+                        new Handshake.Refused(RejectionReason.SAME_NODE, "both sides are node n1"));
     }
 
     @Test
@@ -314,7 +315,7 @@ class HandshakeTest {
 
     @Test
     void readsARequestInsteadOfAHelloAndNoneThatIsCut() throws Exception {
-        byte[] ask = withoutLength(StrangerFrame.ask(new byte[] {1, 2}).getBytes());
+        byte[] ask = withoutLength(NonMemberFrame.ask(new byte[] {1, 2}).getBytes());
         assertThat(judge(ask))
                 .isEqualTo(
                         new Handshake.Asked(
@@ -327,13 +328,13 @@ class HandshakeTest {
         assertThat(judge(ask))
                 .isEqualTo(
                         new Handshake.Refused(
-                                RefusalReason.INCOMPATIBLE_VERSION,
+                                RejectionReason.INCOMPATIBLE_VERSION,
                                 "protocol 2.0 is incompatible with protocol 1.0"));
     }
 
     @Test
     void takesNoRequestForAWelcome() {
-        byte[] ask = withoutLength(StrangerFrame.ask(new byte[] {1, 2}).getBytes());
+        byte[] ask = withoutLength(NonMemberFrame.ask(new byte[] {1, 2}).getBytes());
         assertThatThrownBy(() ->
                         RawPeer.handshake(fixture.settings(N1)).answer(N2, ask, 0, ask.length))
                 .isInstanceOf(MalformedException.class)
@@ -353,7 +354,7 @@ class HandshakeTest {
         assertThat(RawPeer.handshake(fixture.settings(N1)).answer(N2, welcome, 0, welcome.length))
                 .isEqualTo(
                         new Handshake.Refused(
-                                RefusalReason.OTHER_NODE,
+                                RejectionReason.OTHER_NODE,
                                 "node n3 responded where n2 was expected"));
     }
 
@@ -364,7 +365,7 @@ class HandshakeTest {
                 fixture.start(fixture.settings(OTHER, N2, Fixture.LIMITS), new Recorder());
         heard.waitFor("disconnected n2");
         Fixture.until(() -> refusals(ours) > 1 && refusals(theirs) > 1);
-        assertThat(theirs.statistics().rejectedHandshakes().get(RefusalReason.OTHER_CLUSTER))
+        assertThat(theirs.statistics().rejectedHandshakes().get(RejectionReason.OTHER_CLUSTER))
                 .isGreaterThan(1);
         assertThat(ours.statistics().outgoingConnections()).isZero();
         assertThat(ours.statistics().incomingConnections()).isZero();
@@ -374,18 +375,18 @@ class HandshakeTest {
         return transport
                 .statistics()
                 .rejectedByPeers()
-                .getOrDefault(RefusalReason.OTHER_CLUSTER, 0L);
+                .getOrDefault(RejectionReason.OTHER_CLUSTER, 0L);
     }
 
     @Test
     void saysOnlyOnceWhyItRejects() {
-        RefusalLog log = new RefusalLog();
-        assertThat(log.log("h", RefusalReason.UNKNOWN_NODE, "node x")).isTrue();
-        assertThat(log.log("h", RefusalReason.UNKNOWN_NODE, "node x")).isFalse();
-        for (int i = 0; i < RefusalLog.REMEMBERED; i++) {
-            assertThat(log.log("h" + i, RefusalReason.UNKNOWN_NODE, "node x")).isTrue();
+        RejectionLog log = new RejectionLog();
+        assertThat(log.log("h", RejectionReason.UNKNOWN_NODE, "node x")).isTrue();
+        assertThat(log.log("h", RejectionReason.UNKNOWN_NODE, "node x")).isFalse();
+        for (int i = 0; i < RejectionLog.REMEMBERED; i++) {
+            assertThat(log.log("h" + i, RejectionReason.UNKNOWN_NODE, "node x")).isTrue();
         }
-        assertThat(log.log("h", RefusalReason.UNKNOWN_NODE, "node x")).isTrue();
+        assertThat(log.log("h", RejectionReason.UNKNOWN_NODE, "node x")).isTrue();
     }
 
     @Test

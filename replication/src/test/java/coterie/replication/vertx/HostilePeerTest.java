@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.agreed.HostPort;
 import coterie.replication.message.Gossip;
-import coterie.replication.message.Reply;
+import coterie.replication.message.PeerReply;
 import coterie.ring.Epoch;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -64,7 +64,7 @@ class HostilePeerTest {
         }
         assertThat(node.statistics().malformedFrames()).isEqualTo(1);
         assertThat(node.statistics().rejectedHandshakes())
-                .containsEntry(RefusalReason.MALFORMED, 1L);
+                .containsEntry(RejectionReason.MALFORMED, 1L);
     }
 
     @Test
@@ -76,7 +76,7 @@ class HostilePeerTest {
                     .isInstanceOfSatisfying(
                             Handshake.RefusedByPeer.class,
                             rejected -> {
-                                assertThat(rejected.reason()).isEqualTo(RefusalReason.MALFORMED);
+                                assertThat(rejected.reason()).isEqualTo(RejectionReason.MALFORMED);
                                 assertThat(rejected.detail()).contains("invalid handshake");
                             });
             assertThat(peer.isClosedByPeer()).isTrue();
@@ -165,8 +165,8 @@ class HostilePeerTest {
             assertThat(answers.readFrame())
                     .isEqualTo(
                             RawPeer.bytesOf(
-                                    new Reply.Refused(
-                                            0x105, Epoch.FIRST, Reply.Reason.UNSUPPORTED)));
+                                    new PeerReply.Refused(
+                                            0x105, Epoch.FIRST, PeerReply.Reason.UNSUPPORTED)));
         }
         assertThat(node.statistics().unknownMessages()).isEqualTo(1);
     }
@@ -199,7 +199,7 @@ class HostilePeerTest {
             }
         }
         assertThat(node.statistics().rejectedHandshakes())
-                .containsEntry(RefusalReason.OVERLOADED, 1L);
+                .containsEntry(RejectionReason.OVERLOADED, 1L);
         Fixture.until(this::isAccepted);
     }
 
@@ -207,13 +207,13 @@ class HostilePeerTest {
     private RawPeer asking() throws Exception {
         node.answerStrangersBy((_, _, answer) -> asked.add(answer));
         RawPeer stranger = new RawPeer(fixture.address(N1));
-        stranger.write(StrangerFrame.ask(new byte[] {1}).getBytes());
+        stranger.write(NonMemberFrame.ask(new byte[] {1}).getBytes());
         return stranger;
     }
 
-    private void assertRejected(RawPeer stranger, RefusalReason reason) throws Exception {
+    private void assertRejected(RawPeer stranger, RejectionReason reason) throws Exception {
         byte[] answer = stranger.readFrame();
-        assertThat(StrangerFrame.readReply(answer, 0, answer.length).rejection())
+        assertThat(NonMemberFrame.readReply(answer, 0, answer.length).rejection())
                 .satisfies(rejection -> assertThat(rejection.reason()).isEqualTo(reason));
         assertThat(stranger.isClosedByPeer()).isTrue();
         assertThat(node.statistics().rejectedHandshakes()).containsEntry(reason, 1L);
@@ -223,8 +223,8 @@ class HostilePeerTest {
     void takesOneRequestOnAConnectionAndNothingElse() throws Exception {
         try (RawPeer stranger = asking()) {
             Consumer<byte[]> answer = Recorder.await(asked);
-            stranger.write(StrangerFrame.ask(new byte[] {2}).getBytes());
-            assertRejected(stranger, RefusalReason.MALFORMED);
+            stranger.write(NonMemberFrame.ask(new byte[] {2}).getBytes());
+            assertRejected(stranger, RejectionReason.MALFORMED);
             answer.accept(new byte[1]);
         }
         assertThat(node.statistics().malformedFrames()).isEqualTo(1);
@@ -251,7 +251,7 @@ class HostilePeerTest {
         try (RawPeer stranger = new RawPeer(fixture.address(N1))) {
             stranger.writeFrame(
                     HexFormat.of().parseHex("436f7465" + "04" + "00010000" + "7f" + "01"));
-            assertRejected(stranger, RefusalReason.MALFORMED);
+            assertRejected(stranger, RejectionReason.MALFORMED);
         }
         assertThat(asked).isEmpty();
     }
@@ -261,7 +261,7 @@ class HostilePeerTest {
         node.answerStrangersBy((_, _, answer) -> asked.add(answer));
         try (RawPeer stranger = new RawPeer(fixture.address(N1))) {
             stranger.writeFrame(HexFormat.of().parseHex("436f7465" + "04" + "00020000"));
-            assertRejected(stranger, RefusalReason.INCOMPATIBLE_VERSION);
+            assertRejected(stranger, RejectionReason.INCOMPATIBLE_VERSION);
         }
         assertThat(asked).isEmpty();
     }
@@ -270,7 +270,7 @@ class HostilePeerTest {
     void takesNoRequestAndNoSecondHelloFromAGreetedPeer() throws Exception {
         node.answerStrangersBy((_, _, answer) -> asked.add(answer));
         try (RawPeer peer = greeted()) {
-            peer.write(StrangerFrame.ask(new byte[32]).getBytes());
+            peer.write(NonMemberFrame.ask(new byte[32]).getBytes());
             assertThat(peer.isClosedByPeer()).isTrue();
         }
         try (RawPeer peer = greeted()) {
@@ -286,13 +286,13 @@ class HostilePeerTest {
     void requestsThatWaitKeepNoPeerFromItsHandshake() throws Exception {
         List<RawPeer> strangers = new ArrayList<>();
         try {
-            for (int i = 0; i < OpenQuestions.MOST; i++) {
+            for (int i = 0; i < NonMemberRequestCounter.MOST; i++) {
                 strangers.add(asking());
                 Recorder.await(asked);
             }
             greeted().close();
             try (RawPeer more = asking()) {
-                assertRejected(more, RefusalReason.OVERLOADED);
+                assertRejected(more, RejectionReason.OVERLOADED);
             }
         } finally {
             for (RawPeer stranger : strangers) {
@@ -327,6 +327,7 @@ class HostilePeerTest {
         try (RawPeer peer = new RawPeer(fixture.address(N1))) {
             assertThat(peer.isClosedByPeer()).isTrue();
         }
-        assertThat(node.statistics().rejectedHandshakes()).containsEntry(RefusalReason.TIMEOUT, 1L);
+        assertThat(node.statistics().rejectedHandshakes())
+                .containsEntry(RejectionReason.TIMEOUT, 1L);
     }
 }

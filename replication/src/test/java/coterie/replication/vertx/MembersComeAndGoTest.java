@@ -140,7 +140,7 @@ class MembersComeAndGoTest {
             assertThat(connections(loop)).isEmpty();
         }
         assertThat(two.statistics().rejectedByPeers())
-                .containsEntry(RefusalReason.FORMER_MEMBER, 2L);
+                .containsEntry(RejectionReason.FORMER_MEMBER, 2L);
         send(one, 0, N2, ping(3));
         Fixture.until(() -> one.statistics().droppedSends() == 1);
     }
@@ -155,7 +155,7 @@ class MembersComeAndGoTest {
             try (RawPeer wrong = new RawPeer(server.accept())) {
                 wrong.readFrame();
                 wrong.write(
-                        HandshakeFrame.rejection(RefusalReason.FORMER_MEMBER, "gone").getBytes());
+                        HandshakeFrame.rejection(RejectionReason.FORMER_MEMBER, "gone").getBytes());
                 heard2.waitFor("turned away by n1: gone");
             }
             send(two, 0, N1, ping(1));
@@ -174,8 +174,8 @@ class MembersComeAndGoTest {
     void oneThatNeverWasAMemberIsUnknownAndNotFormer() throws Exception {
         PeerTransport one = fixture.start(knowing(N1), heard1);
         one.membersAre(members(N1), Set.of(N3));
-        assertThat(rejectionOf(N2)).isEqualTo(RefusalReason.UNKNOWN_NODE);
-        assertThat(rejectionOf(N3)).isEqualTo(RefusalReason.FORMER_MEMBER);
+        assertThat(rejectionOf(N2)).isEqualTo(RejectionReason.UNKNOWN_NODE);
+        assertThat(rejectionOf(N3)).isEqualTo(RejectionReason.FORMER_MEMBER);
         one.membersAre(members(N1, N2), Set.of(N3));
         try (RawPeer peer = new RawPeer(fixture.address(N1))) {
             assertThat(peer.greet(knowing(N2, N1), knowing(N1)))
@@ -183,7 +183,7 @@ class MembersComeAndGoTest {
         }
     }
 
-    private RefusalReason rejectionOf(NodeId stranger) throws Exception {
+    private RejectionReason rejectionOf(NodeId stranger) throws Exception {
         try (RawPeer peer = new RawPeer(fixture.address(N1))) {
             return ((Handshake.RefusedByPeer) peer.greet(knowing(stranger), knowing(N1))).reason();
         }

@@ -5,12 +5,12 @@ import static coterie.replication.vertx.Fixture.N2;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.agreed.HostPort;
-import coterie.replication.api.Count;
 import coterie.replication.api.Quorum;
-import coterie.replication.api.QuorumTerms;
+import coterie.replication.api.QuorumSpec;
+import coterie.replication.api.ReplicaCount;
 import coterie.replication.message.Gossip;
 import coterie.replication.message.Message;
-import coterie.replication.message.Request;
+import coterie.replication.message.PeerRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
@@ -35,13 +35,13 @@ class OutboxTest {
 
     private static Message write(int bytes) {
         Key key = Key.of("b", "k".getBytes(StandardCharsets.UTF_8));
-        return new Request.ForwardWrite(
+        return new PeerRequest.ForwardWrite(
                 1,
                 Epoch.FIRST,
                 key,
                 null,
                 new Content("t", new byte[bytes]),
-                new QuorumTerms(1, Count.Word.ONE, Quorum.Kind.STRICT),
+                new QuorumSpec(1, ReplicaCount.Word.ONE, Quorum.Kind.STRICT),
                 1);
     }
 

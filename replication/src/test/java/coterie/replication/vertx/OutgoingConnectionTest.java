@@ -27,7 +27,7 @@ class OutgoingConnectionTest {
                             peers,
                             handshake,
                             counters,
-                            new RefusalLog(),
+                            new RejectionLog(),
                             settings.guard());
             ShardLoop loop = new ShardLoop(vertx, 0, peers, fixture.broken::add);
             Peer peer = requireNonNull(peers.get(Fixture.N2));

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.replication.agreed.HostPort;
 import coterie.replication.message.Gossip;
 import coterie.replication.message.Message;
-import coterie.replication.message.Reply;
-import coterie.replication.message.Request;
+import coterie.replication.message.PeerReply;
+import coterie.replication.message.PeerRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -55,15 +55,15 @@ class PeerTransportTest {
     void carriesMessagesBothWaysUnderTheSendersName() throws Exception {
         PeerTransport one = fixture.start(fixture.settings(N1), heard1);
         PeerTransport two = fixture.start(fixture.settings(N2), heard2);
-        Request<?> read =
-                new Request.Read(
+        PeerRequest<?> read =
+                new PeerRequest.Read(
                         1,
                         Epoch.FIRST,
                         Key.of("b", "k".getBytes(StandardCharsets.UTF_8)),
                         3,
                         2,
                         false);
-        Reply stored = new Reply.Stored(1, Epoch.FIRST);
+        PeerReply stored = new PeerReply.Stored(1, Epoch.FIRST);
         heard1.waitFor("connected n2");
 
         send(one, N2, read);

@@ -62,7 +62,8 @@ class PeersTest {
 
         two.connected(GREETING);
         two.lost();
-        two.failed(two.address(), new Handshake.RefusedByPeer(RefusalReason.FORMER_MEMBER, "you"));
+        two.failed(
+                two.address(), new Handshake.RefusedByPeer(RejectionReason.FORMER_MEMBER, "you"));
         two.signOfLife();
         two.received(new Gossip.Ping(1, Epoch.FIRST, 0, List.of()));
         peers.connected(N1);

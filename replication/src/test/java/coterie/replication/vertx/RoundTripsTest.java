@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.message.Gossip;
 import coterie.replication.message.Message;
-import coterie.replication.message.Reply;
+import coterie.replication.message.PeerReply;
 import coterie.replication.shard.PeerListener;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
@@ -37,7 +37,7 @@ class RoundTripsTest {
             shard.mailbox()
                     .post(() -> {
                         if (message instanceof Gossip.Ping) {
-                            Reply answer = new Reply.Stored(message.id(), Epoch.FIRST);
+                            PeerReply answer = new PeerReply.Stored(message.id(), Epoch.FIRST);
                             shard.environment().send(from, answer);
                         } else {
                             done.countDown();

@@ -1,10 +1,10 @@
 package coterie.consensus.history;
 
-import coterie.consensus.Notice;
+import coterie.consensus.LogNotification;
 import coterie.consensus.Voters;
+import coterie.consensus.member.EffectsBuilder;
 import coterie.consensus.member.LogEvent;
-import coterie.consensus.member.Seat;
-import coterie.consensus.member.Turn;
+import coterie.consensus.member.VoterContext;
 import coterie.ring.NodeId;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -22,18 +22,18 @@ import org.jspecify.annotations.Nullable;
  * durable.
  */
 public final class Followers {
-    private final Seat seat;
+    private final VoterContext seat;
     private final Journal journal;
     private final long term;
     private final long electedNanos;
-    private final SortedMap<NodeId, Progress> all = new TreeMap<>();
+    private final SortedMap<NodeId, FollowerProgress> all = new TreeMap<>();
     private final SortedMap<NodeId, Long> invited = new TreeMap<>();
     private long confirmedNanos;
     private long wantedNanos;
     private boolean isWanted = true;
     private boolean isEstablished;
 
-    public Followers(Seat seat, Journal journal, long term, Turn turn) {
+    public Followers(VoterContext seat, Journal journal, long term, EffectsBuilder turn) {
         this.seat = seat;
         this.journal = journal;
         this.term = term;
@@ -45,7 +45,7 @@ public final class Followers {
     }
 
     /** The voters, the leader, and those about to vote. */
-    public SortedMap<NodeId, Progress> all(Turn turn) {
+    public SortedMap<NodeId, FollowerProgress> all(EffectsBuilder turn) {
         invited.values().removeIf(since -> isLongAgo(since, turn));
         SortedSet<NodeId> wanted = new TreeSet<>(invited.keySet());
         wanted.addAll(journal.voters().incarnations().keySet());
@@ -53,30 +53,34 @@ public final class Followers {
         all.keySet().retainAll(wanted);
         wanted.forEach(node ->
                 all.computeIfAbsent(
-                        node, _ -> new Progress(turn.nowNanos() - seat.settings().silenceNanos())));
+                        node,
+                        _ ->
+                                new FollowerProgress(
+                                        turn.nowNanos() - seat.settings().silenceNanos())));
         return all;
     }
 
     /** The node is sent the history for a while, so that it has caught up before it votes. */
-    void invite(NodeId node, Turn turn) {
+    void invite(NodeId node, EffectsBuilder turn) {
         invited.put(node, turn.nowNanos());
     }
 
-    private boolean isLongAgo(long nanos, Turn turn) {
+    private boolean isLongAgo(long nanos, EffectsBuilder turn) {
         return turn.nowNanos() - nanos >= seat.settings().silenceNanos();
     }
 
     /** Takes an answer of this term; null where it counts for nothing. */
-    public @Nullable Progress heard(NodeId node, Signature signature, long sentNanos, Turn turn) {
-        Progress follower = all(turn).get(node);
+    public @Nullable FollowerProgress heard(
+            NodeId node, DiskIdentity signature, long sentNanos, EffectsBuilder turn) {
+        FollowerProgress follower = all(turn).get(node);
         return follower != null && follower.heard(signature, sentNanos) ? follower : null;
     }
 
     /**
      * How the node has signed of late; null where it is silent, or has no part of the history yet.
      */
-    @Nullable Signature signatureOf(NodeId node, Turn turn) {
-        Progress follower = all.get(node);
+    @Nullable DiskIdentity signatureOf(NodeId node, EffectsBuilder turn) {
+        FollowerProgress follower = all.get(node);
         return follower == null
                         || follower.matched() == null
                         || isLongAgo(follower.echoedNanos(), turn)
@@ -85,7 +89,7 @@ public final class Followers {
     }
 
     /** Whether it is time for a heartbeat, which also finds out what was lost. */
-    public boolean isDue(Progress follower, Turn turn) {
+    public boolean isDue(FollowerProgress follower, EffectsBuilder turn) {
         long pause =
                 journal.last().equals(follower.matched())
                         ? seat.settings().heartbeatNanos()
@@ -95,12 +99,12 @@ public final class Followers {
     }
 
     /** The last item that a majority has on disk, or null. */
-    public @Nullable Stamp replicated() {
-        return reachedByMajority(Progress::matched);
+    public @Nullable ItemId replicated() {
+        return reachedByMajority(FollowerProgress::matched);
     }
 
     private <T extends Comparable<T>> @Nullable T reachedByMajority(
-            Function<Progress, @Nullable T> figure) {
+            Function<FollowerProgress, @Nullable T> figure) {
         Voters voters = journal.voters();
         List<T> figures = new ArrayList<>();
         all.forEach((node, follower) -> {
@@ -117,7 +121,7 @@ public final class Followers {
      * Commits, and informs the other members. The first commit of a term settles all that earlier
      * leaders left.
      */
-    public void commit(Stamp upTo, Turn turn) {
+    public void commit(ItemId upTo, EffectsBuilder turn) {
         isEstablished = true;
         if (journal.committed().isBefore(upTo)) {
             SortedSet<NodeId> others = seat.learner().audience();
@@ -137,7 +141,7 @@ public final class Followers {
     }
 
     /** Makes a heartbeat due for all. */
-    public void wantConfirmation(Turn turn) {
+    public void wantConfirmation(EffectsBuilder turn) {
         wantedNanos = turn.nowNanos();
         isWanted = true;
     }
@@ -146,14 +150,16 @@ public final class Followers {
      * Tells since when a majority has followed this leader, and returns whether it is to go on
      * leading.
      */
-    public boolean confirm(Turn turn) {
+    public boolean confirm(EffectsBuilder turn) {
         Long later = reachedByMajority(follower -> follower.echoedNanos() - confirmedNanos);
         if (later != null && later >= 0) {
             confirmedNanos += later;
             boolean isAnswered = isWanted && confirmedNanos - wantedNanos >= 0;
             if (isEstablished && (later > 0 || isAnswered)) {
                 isWanted &= !isAnswered;
-                turn.tell(new Notice.LeadershipConfirmed(term, seat.log().next(), confirmedNanos));
+                turn.tell(
+                        new LogNotification.LeadershipConfirmed(
+                                term, seat.log().next(), confirmedNanos));
             }
         }
         boolean isLost = isLongAgo(confirmedNanos, turn);

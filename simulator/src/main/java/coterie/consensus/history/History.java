@@ -8,36 +8,41 @@ import java.util.List;
 
 /**
  * A node's copy of the Raft or ZAB log. Two histories that contain an item with the same {@link
- * Stamp} are identical up to that item. This holds because one leader created the item once, and a
+ * ItemId} are identical up to that item. This holds because one leader created the item once, and a
  * follower appends it only after the leader's preceding item.
  *
  * @param base the state after the items that a snapshot has replaced
  */
-public record History(Mark base, Mark committed, Mark last, List<Item> items) {
+public record History(
+        HistoryPosition base,
+        HistoryPosition committed,
+        HistoryPosition last,
+        List<HistoryItem> items) {
     /** An empty one. A node that is no founder learns who votes from the items that it is sent. */
     public static History empty(Snapshot known) {
-        Mark start =
-                new Mark(
-                        Stamp.ZERO,
+        HistoryPosition start =
+                new HistoryPosition(
+                        ItemId.ZERO,
                         LogSlot.ZERO,
                         known.slot().equals(LogSlot.ZERO) ? known.voters() : Voters.NOBODY,
                         null);
         return of(start, start, List.of());
     }
 
-    private static History of(Mark base, Mark committed, List<Item> items) {
+    private static History of(
+            HistoryPosition base, HistoryPosition committed, List<HistoryItem> items) {
         return new History(base, committed, fold(base, items), List.copyOf(items));
     }
 
-    private static Mark fold(Mark from, List<Item> items) {
-        Mark mark = from;
-        for (Item item : items) {
+    private static HistoryPosition fold(HistoryPosition from, List<HistoryItem> items) {
+        HistoryPosition mark = from;
+        for (HistoryItem item : items) {
             mark = mark.after(item);
         }
         return mark;
     }
 
-    private int countUpTo(Stamp stamp) {
+    private int countUpTo(ItemId stamp) {
         int count = items.size();
         while (count > 0 && stamp.isBefore(items.get(count - 1).stamp())) {
             count--;
@@ -46,13 +51,13 @@ public record History(Mark base, Mark committed, Mark last, List<Item> items) {
     }
 
     /** Whether it has this item of a leader's; what is committed every later leader has alike. */
-    public boolean has(Stamp stamp) {
+    public boolean has(ItemId stamp) {
         int count = countUpTo(stamp);
         return !base.stamp().isBefore(stamp)
                 || (count > 0 && items.get(count - 1).stamp().equals(stamp));
     }
 
-    public List<Item> after(Stamp stamp) {
+    public List<HistoryItem> after(ItemId stamp) {
         return items.subList(countUpTo(stamp), items.size());
     }
 
@@ -60,11 +65,11 @@ public record History(Mark base, Mark committed, Mark last, List<Item> items) {
      * Takes a leader's items behind one that it has. Its own go only where they differ, since a
      * late message must not take back what a later one brought.
      */
-    public History merge(Stamp previous, List<Item> theirs) {
-        Stamp common = previous;
+    public History merge(ItemId previous, List<HistoryItem> theirs) {
+        ItemId common = previous;
         for (int i = 0; i < theirs.size(); i++) {
             if (!has(theirs.get(i).stamp())) {
-                List<Item> merged = new ArrayList<>(cutAfter(common).items);
+                List<HistoryItem> merged = new ArrayList<>(cutAfter(common).items);
                 merged.addAll(theirs.subList(i, theirs.size()));
                 return of(base, committed, merged);
             }
@@ -78,7 +83,7 @@ public record History(Mark base, Mark committed, Mark last, List<Item> items) {
      *
      * @throws IllegalStateException where a committed item would go: the protocol is broken
      */
-    public History cutAfter(Stamp stamp) {
+    public History cutAfter(ItemId stamp) {
         if (stamp.isBefore(committed.stamp())) {
             throw new IllegalStateException(
                     committed.stamp() + " is committed, and would be cut after " + stamp);
@@ -87,7 +92,7 @@ public record History(Mark base, Mark committed, Mark last, List<Item> items) {
     }
 
     /** At twice as many committed items as are to be kept, the older ones go. */
-    History commit(Mark upTo, int kept) {
+    History commit(HistoryPosition upTo, int kept) {
         int count = countUpTo(upTo.stamp());
         int dropped = count >= 2 * kept ? count - kept : 0;
         return of(
@@ -95,7 +100,7 @@ public record History(Mark base, Mark committed, Mark last, List<Item> items) {
     }
 
     /** Begins at a leader's snapshot, and keeps what it has acknowledged beyond that. */
-    History leapTo(Mark mark) {
+    History leapTo(HistoryPosition mark) {
         return of(mark, mark, has(mark.stamp()) ? after(mark.stamp()) : List.of());
     }
 }

@@ -2,8 +2,8 @@ package coterie.consensus.history;
 
 import coterie.consensus.Entry;
 import coterie.consensus.Voters;
-import coterie.consensus.member.Seat;
-import coterie.consensus.member.Turn;
+import coterie.consensus.member.EffectsBuilder;
+import coterie.consensus.member.VoterContext;
 import coterie.ring.NodeId;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,12 +11,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Holds a node's current {@link History}, and passes its committed items to the learner. */
 public final class Journal {
-    private final Seat seat;
+    private final VoterContext seat;
     private History history;
     private long leaderHeardNanos;
     private boolean hasHeardLeader;
 
-    public Journal(Seat seat, History found) {
+    public Journal(VoterContext seat, History found) {
         this.seat = seat;
         this.history = found;
     }
@@ -25,11 +25,11 @@ public final class Journal {
         return history;
     }
 
-    public Stamp last() {
+    public ItemId last() {
         return history.last().stamp();
     }
 
-    public Stamp committed() {
+    public ItemId committed() {
         return history.committed().stamp();
     }
 
@@ -38,28 +38,28 @@ public final class Journal {
         return history.last().voters();
     }
 
-    public Signature signature() {
-        return new Signature(seat.incarnation(), seat.enrolment().isEnrolled());
+    public DiskIdentity signature() {
+        return new DiskIdentity(seat.incarnation(), seat.enrolment().isEnrolled());
     }
 
     /** See {@link History#merge}; returns up to where it now equals the leader's. */
-    public Stamp merge(Stamp previous, List<Item> items) {
+    public ItemId merge(ItemId previous, List<HistoryItem> items) {
         history = history.merge(previous, items);
         return items.isEmpty() ? previous : items.getLast().stamp();
     }
 
-    public void cutAfter(Stamp stamp) {
+    public void cutAfter(ItemId stamp) {
         history = history.cutAfter(stamp);
     }
 
     /** Hands the items up to there to the learner, and returns the decisions among them. */
-    public List<Inform> commit(Stamp upTo, Turn turn) {
+    public List<Inform> commit(ItemId upTo, EffectsBuilder turn) {
         List<Inform> decisions = new ArrayList<>();
-        for (Item item : history.after(committed())) {
+        for (HistoryItem item : history.after(committed())) {
             if (upTo.isBefore(item.stamp())) {
                 break;
             }
-            Mark mark = history.committed().after(item);
+            HistoryPosition mark = history.committed().after(item);
             history = history.commit(mark, seat.settings().keptEntries());
             Entry decision = item.decision();
             if (decision != null) {
@@ -74,13 +74,13 @@ public final class Journal {
      * What a follower needs first that has the items up to there; null where all later ones are
      * still here.
      */
-    public @Nullable Checkpoint checkpointFor(Stamp had) {
+    public @Nullable Checkpoint checkpointFor(ItemId had) {
         return had.isBefore(history.base().stamp())
                 ? new Checkpoint(history.committed(), seat.learner().snapshot())
                 : null;
     }
 
-    public void install(Checkpoint checkpoint, Turn turn) {
+    public void install(Checkpoint checkpoint, EffectsBuilder turn) {
         if (committed().isBefore(checkpoint.mark().stamp())) {
             seat.learner().leapTo(checkpoint.snapshot(), turn);
             history = history.leapTo(checkpoint.mark());
@@ -98,14 +98,14 @@ public final class Journal {
     }
 
     /** A leader has spoken that is not out of date. */
-    public void heard(NodeId leader, Turn turn) {
+    public void heard(NodeId leader, EffectsBuilder turn) {
         hasHeardLeader = true;
         leaderHeardNanos = turn.nowNanos();
         seat.leadership().heard(leader, leaderHeardNanos);
     }
 
     /** Whoever has one supports no candidate, so that a node that was cut off unseats nobody. */
-    public boolean hasLeader(Turn turn) {
+    public boolean hasLeader(EffectsBuilder turn) {
         return hasHeardLeader
                 && turn.nowNanos() - leaderHeardNanos < seat.settings().silenceNanos();
     }

@@ -1,14 +1,14 @@
 package coterie.consensus.raft;
 
 import coterie.consensus.LogMessage;
-import coterie.consensus.history.Canvass;
 import coterie.consensus.history.Inform;
 import coterie.consensus.history.Journal;
+import coterie.consensus.history.VoteCollector;
 import coterie.consensus.member.DurableState;
+import coterie.consensus.member.EffectsBuilder;
 import coterie.consensus.member.LogEvent;
-import coterie.consensus.member.Seat;
-import coterie.consensus.member.Turn;
 import coterie.consensus.member.Voter;
+import coterie.consensus.member.VoterContext;
 import coterie.consensus.raft.RaftMessage.AppendEntries;
 import coterie.consensus.raft.RaftMessage.Appended;
 import coterie.consensus.raft.RaftMessage.InstallSnapshot;
@@ -20,25 +20,25 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A Raft server, including leader election (§5.2). It is a candidate while it has a {@link
- * Canvass}, and otherwise a leader or follower.
+ * VoteCollector}, and otherwise a leader or follower.
  */
 public final class Raft implements Voter {
-    private final Seat seat;
+    private final VoterContext seat;
     private final Journal journal;
-    private final Follower follower;
-    private @Nullable Canvass canvass;
-    private @Nullable Leader leader;
+    private final RaftFollower follower;
+    private @Nullable VoteCollector canvass;
+    private @Nullable RaftLeader leader;
 
-    public Raft(Seat seat, DurableState found) {
+    public Raft(VoterContext seat, DurableState found) {
         RaftState state = RaftState.of(found);
         this.seat = seat;
         this.journal = new Journal(seat, state.history());
-        this.follower = new Follower(seat, journal, state);
+        this.follower = new RaftFollower(seat, journal, state);
     }
 
     /** Time-outs are random, so that one candidate is usually through before the next begins. */
     @Override
-    public void tick(Turn turn) {
+    public void tick(EffectsBuilder turn) {
         if (leader == null && seat.leadership().isDue(turn.nowNanos()) && journal.mayLead()) {
             campaign(follower.term() + 1, true, turn);
         } else if (canvass != null) {
@@ -46,17 +46,17 @@ public final class Raft implements Voter {
         }
     }
 
-    private void campaign(long term, boolean isPre, Turn turn) {
+    private void campaign(long term, boolean isPre, EffectsBuilder turn) {
         seat.leadership().postpone(turn.nowNanos());
         canvass =
-                new Canvass(
+                new VoteCollector(
                         journal.voters(),
                         new RequestVote(seat.generation(), term, isPre, journal.last()),
                         turn);
     }
 
     @Override
-    public void receive(NodeId from, LogMessage message, Turn turn) {
+    public void receive(NodeId from, LogMessage message, EffectsBuilder turn) {
         if (message instanceof Inform inform) {
             seat.learner().chosen(from, inform.slot(), inform.entry(), turn);
             return;
@@ -73,7 +73,7 @@ public final class Raft implements Voter {
         }
     }
 
-    private void take(NodeId from, RaftMessage message, Turn turn) {
+    private void take(NodeId from, RaftMessage message, EffectsBuilder turn) {
         switch (message) {
             case RequestVote request -> follower.vote(from, request, turn);
             case Vote vote -> count(from, vote, turn);
@@ -95,7 +95,7 @@ public final class Raft implements Voter {
         }
     }
 
-    private void count(NodeId from, Vote vote, Turn turn) {
+    private void count(NodeId from, Vote vote, EffectsBuilder turn) {
         boolean isWon =
                 canvass != null
                         && canvass.request() instanceof RequestVote asked
@@ -107,12 +107,12 @@ public final class Raft implements Voter {
             campaign(vote.term(), false, turn);
         } else if (isWon) {
             canvass = null;
-            leader = new Leader(seat, journal, vote.term(), turn);
+            leader = new RaftLeader(seat, journal, vote.term(), turn);
         }
     }
 
     @Override
-    public void resume(Turn turn) {
+    public void resume(EffectsBuilder turn) {
         if (leader != null) {
             leader.replicate(turn);
             if (!leader.followers().confirm(turn)) {
@@ -121,7 +121,7 @@ public final class Raft implements Voter {
         }
     }
 
-    private void stepDown(Turn turn) {
+    private void stepDown(EffectsBuilder turn) {
         if (leader != null) {
             turn.mark(LogEvent.STEPPED_DOWN);
             seat.leadership().lost(turn.nowNanos());
@@ -131,7 +131,7 @@ public final class Raft implements Voter {
     }
 
     @Override
-    public void confirm(Turn turn) {
+    public void confirm(EffectsBuilder turn) {
         if (leader != null) {
             leader.followers().wantConfirmation(turn);
             resume(turn);

@@ -4,9 +4,9 @@ import coterie.consensus.Generation;
 import coterie.consensus.LogMessage;
 import coterie.consensus.Snapshot;
 import coterie.consensus.history.Checkpoint;
-import coterie.consensus.history.Item;
-import coterie.consensus.history.Signature;
-import coterie.consensus.history.Stamp;
+import coterie.consensus.history.DiskIdentity;
+import coterie.consensus.history.HistoryItem;
+import coterie.consensus.history.ItemId;
 import java.util.List;
 
 /** The messages between Raft servers. */
@@ -27,20 +27,20 @@ public sealed interface RaftMessage extends LogMessage {
     }
 
     /** A candidate's request for a vote, with the identifier of its last item. */
-    record RequestVote(Generation generation, long term, boolean isPre, Stamp last)
+    record RequestVote(Generation generation, long term, boolean isPre, ItemId last)
             implements RaftMessage {}
 
     /** A granted vote, which is already durable. A voter that denies its vote does not respond. */
-    record Vote(Generation generation, long term, boolean isPre, Signature signature)
+    record Vote(Generation generation, long term, boolean isPre, DiskIdentity signature)
             implements RaftMessage {}
 
     /** Items to append after {@code previous}. Without items it is a heartbeat. */
     record AppendEntries(
             Generation generation,
             long term,
-            Stamp previous,
-            List<Item> items,
-            Stamp committed,
+            ItemId previous,
+            List<HistoryItem> items,
+            ItemId committed,
             long sentNanos)
             implements RaftMessage {}
 
@@ -63,8 +63,8 @@ public sealed interface RaftMessage extends LogMessage {
             Generation generation,
             long term,
             boolean matches,
-            Stamp upTo,
-            Signature signature,
+            ItemId upTo,
+            DiskIdentity signature,
             long sentNanos)
             implements RaftMessage {}
 

@@ -2,14 +2,15 @@ package coterie.consensus.raft;
 
 import coterie.consensus.history.History;
 import coterie.consensus.member.DurableState;
-import coterie.consensus.member.Votes;
+import coterie.consensus.member.VoterState;
 import coterie.ring.NodeId;
 import org.jspecify.annotations.Nullable;
 
 /** The persistent state of a Raft server (figure 2). */
-public record RaftState(long term, @Nullable NodeId votedFor, History history) implements Votes {
+public record RaftState(long term, @Nullable NodeId votedFor, History history)
+        implements VoterState {
     public static RaftState of(DurableState state) {
-        return state.votes() instanceof Votes.None
+        return state.votes() instanceof VoterState.None
                 ? new RaftState(0, null, History.empty(state.snapshot()))
                 : (RaftState) state.votes();
     }

@@ -1,7 +1,7 @@
 /**
  * Raft (Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014). In
  * reading order: {@link coterie.consensus.raft.RaftMessage}, {@link
- * coterie.consensus.raft.Follower}, {@link coterie.consensus.raft.Leader}, {@link
+ * coterie.consensus.raft.RaftFollower}, {@link coterie.consensus.raft.RaftLeader}, {@link
  * coterie.consensus.raft.Raft}. The code performs no I/O, and runs only in simulations.
  */
 @NullMarked

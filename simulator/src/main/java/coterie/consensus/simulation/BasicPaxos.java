@@ -21,9 +21,9 @@ final class BasicPaxos {
     private static final long SYNC_MILLIS = 5;
     private static final long TIMEOUT_MILLIS = 400;
 
-    private final Stage stage;
+    private final ProcessSimulation stage;
     private final int backOffMillis;
-    private final Fault fault;
+    private final ConsensusFault fault;
     private final List<Acceptor> acceptors = ACCEPTORS.stream().map(Acceptor::new).toList();
     private final List<Proposer> proposers = new ArrayList<>();
     private final Map<Ballot, Set<String>> votes = new TreeMap<>();
@@ -39,7 +39,7 @@ final class BasicPaxos {
     /**
      * @param backOffMillis the longest that a proposer waits after a rejection
      */
-    BasicPaxos(Stage stage, int backOffMillis, Fault fault) {
+    BasicPaxos(ProcessSimulation stage, int backOffMillis, ConsensusFault fault) {
         this.stage = stage;
         this.backOffMillis = backOffMillis;
         this.fault = fault;
@@ -58,7 +58,7 @@ final class BasicPaxos {
         return learned;
     }
 
-    Play play(String title) {
+    ProtocolTrace play(String title) {
         List<String> lanes = new ArrayList<>(proposers.stream().map(one -> one.name).toList());
         lanes.addAll(ACCEPTORS);
         lanes.add(LEARNER);
@@ -111,7 +111,7 @@ final class BasicPaxos {
                 Vote asked =
                         new Vote(
                                 ballot,
-                                highest == null || fault == Fault.IGNORES_ACCEPTED
+                                highest == null || fault == ConsensusFault.IGNORES_ACCEPTED
                                         ? wanted
                                         : highest.value());
                 acceptors.forEach(to ->
@@ -149,7 +149,7 @@ final class BasicPaxos {
         }
 
         void accept(Proposer from, Vote vote) {
-            if (fault == Fault.ACCEPTS_BELOW_PROMISE || promises(from, vote.ballot())) {
+            if (fault == ConsensusFault.ACCEPTS_BELOW_PROMISE || promises(from, vote.ballot())) {
                 accepted = vote;
                 onceSynced(LEARNER, "Accepted " + vote, () -> learn(name, vote));
             }

@@ -34,7 +34,7 @@ public final class Epidemic {
 
     private final Kind kind;
     private final Way way;
-    private final Stage stage;
+    private final ProcessSimulation stage;
     private final List<String> names;
     private final int[] learnedIn;
     private final int[] inVain;
@@ -43,7 +43,7 @@ public final class Epidemic {
     public Epidemic(Kind kind, Way way, int nodes, double loss, long seed) {
         this.kind = kind;
         this.way = way;
-        stage = new Stage(seed, loss, 1, 1);
+        stage = new ProcessSimulation(seed, loss, 1, 1);
         names = IntStream.rangeClosed(1, nodes).mapToObj(node -> "n" + node).toList();
         learnedIn = new int[nodes];
         inVain = new int[nodes];
@@ -122,7 +122,7 @@ public final class Epidemic {
         }
     }
 
-    Play play() {
+    ProtocolTrace play() {
         Outcome outcome = run();
         String how =
                 switch (way) {

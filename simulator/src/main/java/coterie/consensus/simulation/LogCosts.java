@@ -3,7 +3,7 @@ package coterie.consensus.simulation;
 import coterie.consensus.Bytes;
 import coterie.consensus.Entry;
 import coterie.consensus.LogMessage;
-import coterie.consensus.Notice;
+import coterie.consensus.LogNotification;
 import coterie.consensus.ProposalOutcome;
 import coterie.consensus.member.LogSettings;
 import coterie.ring.NodeId;
@@ -25,10 +25,10 @@ public final class LogCosts {
     public static final int COMMAND_BYTES = 100;
 
     private static final int DECISIONS = 96;
-    private static final long TIMEOUT_NANOS = 60_000 * Scenario.MILLIS;
+    private static final long TIMEOUT_NANOS = 60_000 * ConsensusScenario.MILLIS;
 
     private final VirtualTime time = new VirtualTime();
-    private final Cluster cluster;
+    private final ConsensusCluster cluster;
     private long messages;
     private long bytes;
     private int decided;
@@ -45,25 +45,28 @@ public final class LogCosts {
             LogProtocol protocol, int voters, long messageMillis, long syncMillis, long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         cluster =
-                new Cluster(
+                new ConsensusCluster(
                         protocol,
                         time,
                         voters,
                         0,
                         LogSettings.DEFAULT,
-                        Fault.NONE,
+                        ConsensusFault.NONE,
                         random,
                         new Counter());
-        cluster.network(0, messageMillis * Scenario.MILLIS, messageMillis * Scenario.MILLIS);
-        for (Host host : cluster.hosts()) {
-            host.disk(syncMillis * Scenario.MILLIS, true);
+        cluster.network(
+                0,
+                messageMillis * ConsensusScenario.MILLIS,
+                messageMillis * ConsensusScenario.MILLIS);
+        for (ConsensusHost host : cluster.hosts()) {
+            host.disk(syncMillis * ConsensusScenario.MILLIS, true);
             host.start();
         }
         decide(cluster.host(1), 1);
         time.pass(random.nextLong(1_000, 2_000));
     }
 
-    private Host host(boolean leads) {
+    private ConsensusHost host(boolean leads) {
         return cluster.hosts().stream()
                 .filter(host -> Objects.requireNonNull(host.node()).isLeading() == leads)
                 .findFirst()
@@ -71,7 +74,7 @@ public final class LogCosts {
     }
 
     /** Proposes so many at once, and returns how long it takes until all are decided. */
-    private double decide(Host host, int count) {
+    private double decide(ConsensusHost host, int count) {
         long begun = time.nanos();
         decided = 0;
         for (int i = 0; i < count; i++) {
@@ -85,11 +88,11 @@ public final class LogCosts {
             if (time.nanos() - begun > TIMEOUT_NANOS) {
                 throw new IllegalStateException("nothing is decided");
             }
-            time.advance(Scenario.MILLIS);
+            time.advance(ConsensusScenario.MILLIS);
         }
         // The followers' disks come to rest, so that the next proposal does not wait for them.
         time.pass(2 * (SYNC_MILLIS + MESSAGE_MILLIS));
-        return (double) (decidedNanos - begun) / Scenario.MILLIS;
+        return (double) (decidedNanos - begun) / ConsensusScenario.MILLIS;
     }
 
     /** The mean of many decisions, so many proposed at once. */
@@ -107,12 +110,12 @@ public final class LogCosts {
     }
 
     private long syncs() {
-        return cluster.hosts().stream().mapToLong(Host::syncs).sum();
+        return cluster.hosts().stream().mapToLong(ConsensusHost::syncs).sum();
     }
 
     /** From the leader's death until a proposal of that moment is decided. */
     public double millisWithoutLeader() {
-        Host survivor = host(false);
+        ConsensusHost survivor = host(false);
         host(true).crash();
         return decide(survivor, 1);
     }
@@ -145,7 +148,7 @@ public final class LogCosts {
         }
     }
 
-    private final class Counter implements Witness {
+    private final class Counter implements ConsensusObserver {
         @Override
         public void sent(NodeId from, NodeId to, LogMessage message, boolean lost) {
             messages++;
@@ -153,7 +156,7 @@ public final class LogCosts {
         }
 
         @Override
-        public void noticed(NodeId node, Notice notice, Ledger ledger) {
+        public void noticed(NodeId node, LogNotification notice, RecordingStateMachine ledger) {
             if (notice instanceof ProposalOutcome.Decided) {
                 decided++;
                 decidedNanos = time.nanos();

@@ -1,8 +1,8 @@
 package coterie.consensus.simulation;
 
 import coterie.consensus.member.DurableState;
-import coterie.consensus.member.Seat;
 import coterie.consensus.member.Voter;
+import coterie.consensus.member.VoterContext;
 import coterie.consensus.paxos.Paxos;
 import coterie.consensus.raft.Raft;
 import coterie.consensus.zab.Zab;
@@ -15,7 +15,7 @@ public enum LogProtocol implements Voter.Protocol {
     ZAB;
 
     @Override
-    public Voter open(Seat seat, DurableState found) {
+    public Voter open(VoterContext seat, DurableState found) {
         return switch (this) {
             case PAXOS -> new Paxos(seat, found);
             case RAFT -> new Raft(seat, found);

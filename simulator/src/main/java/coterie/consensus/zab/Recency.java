@@ -1,12 +1,12 @@
 package coterie.consensus.zab;
 
-import coterie.consensus.history.Stamp;
+import coterie.consensus.history.ItemId;
 
 /**
  * Orders histories by how recent they are: first by the epoch of their last synchronisation, then
  * by their last transaction.
  */
-public record Recency(long currentEpoch, Stamp last) {
+public record Recency(long currentEpoch, ItemId last) {
     boolean isBehind(Recency other) {
         return currentEpoch != other.currentEpoch
                 ? currentEpoch < other.currentEpoch

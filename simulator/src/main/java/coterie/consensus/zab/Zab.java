@@ -1,14 +1,14 @@
 package coterie.consensus.zab;
 
 import coterie.consensus.LogMessage;
-import coterie.consensus.history.Canvass;
 import coterie.consensus.history.Inform;
 import coterie.consensus.history.Journal;
+import coterie.consensus.history.VoteCollector;
 import coterie.consensus.member.DurableState;
+import coterie.consensus.member.EffectsBuilder;
 import coterie.consensus.member.LogEvent;
-import coterie.consensus.member.Seat;
-import coterie.consensus.member.Turn;
 import coterie.consensus.member.Voter;
+import coterie.consensus.member.VoterContext;
 import coterie.consensus.zab.ZabMessage.Ack;
 import coterie.consensus.zab.ZabMessage.AckEpoch;
 import coterie.consensus.zab.ZabMessage.CurrentEpoch;
@@ -27,28 +27,28 @@ import org.jspecify.annotations.Nullable;
  * proceeds.
  */
 public final class Zab implements Voter {
-    private final Seat seat;
+    private final VoterContext seat;
     private final Journal journal;
-    private final Follower follower;
+    private final ZabFollower follower;
     private final SortedMap<NodeId, AckEpoch> promises = new TreeMap<>();
     private long highestEpoch;
-    private @Nullable Canvass canvass;
-    private @Nullable Leader leader;
+    private @Nullable VoteCollector canvass;
+    private @Nullable ZabLeader leader;
 
-    public Zab(Seat seat, DurableState found) {
+    public Zab(VoterContext seat, DurableState found) {
         ZabState state = ZabState.of(found);
         this.seat = seat;
         this.journal = new Journal(seat, state.history());
-        this.follower = new Follower(seat, journal, state);
+        this.follower = new ZabFollower(seat, journal, state);
     }
 
     /** The paper leaves the choice of a candidate to an oracle, which is a random time-out here. */
     @Override
-    public void tick(Turn turn) {
+    public void tick(EffectsBuilder turn) {
         if (leader == null && seat.leadership().isDue(turn.nowNanos()) && journal.mayLead()) {
             seat.leadership().postpone(turn.nowNanos());
             canvass =
-                    new Canvass(
+                    new VoteCollector(
                             journal.voters(),
                             new Looking(seat.generation(), follower.recency()),
                             turn);
@@ -58,7 +58,7 @@ public final class Zab implements Voter {
     }
 
     @Override
-    public void receive(NodeId from, LogMessage message, Turn turn) {
+    public void receive(NodeId from, LogMessage message, EffectsBuilder turn) {
         if (message instanceof Inform inform) {
             seat.learner().chosen(from, inform.slot(), inform.entry(), turn);
             return;
@@ -82,7 +82,7 @@ public final class Zab implements Voter {
      * The candidate promises the epoch to itself first, so that no later life of it uses the same
      * one.
      */
-    private void supported(NodeId from, CurrentEpoch support, Turn turn) {
+    private void supported(NodeId from, CurrentEpoch support, EffectsBuilder turn) {
         highestEpoch = Math.max(highestEpoch, support.acceptedEpoch());
         if (canvass != null
                 && canvass.request() instanceof Looking
@@ -91,14 +91,14 @@ public final class Zab implements Voter {
             follower.promise(epoch, seat.self(), turn);
             promises.clear();
             canvass =
-                    new Canvass(
+                    new VoteCollector(
                             journal.voters(),
                             new NewEpoch(seat.generation(), epoch, turn.nowNanos()),
                             turn);
         }
     }
 
-    private void promised(NodeId from, AckEpoch promise, Turn turn) {
+    private void promised(NodeId from, AckEpoch promise, EffectsBuilder turn) {
         if (promise.epoch() != follower.acceptedEpoch()) {
             turn.mark(LogEvent.STALE_ANSWER);
         } else if (leader != null) {
@@ -109,7 +109,7 @@ public final class Zab implements Voter {
                 && !follower.recency().isBehind(promise.recency())) {
             promises.put(from, promise);
             if (canvass.isWonBy(from, promise.signature())) {
-                Leader elected = new Leader(seat, journal, promise.epoch(), turn);
+                ZabLeader elected = new ZabLeader(seat, journal, promise.epoch(), turn);
                 follower.lead(turn);
                 promises.forEach((node, one) -> elected.synchronise(node, one, turn));
                 leader = elected;
@@ -118,7 +118,7 @@ public final class Zab implements Voter {
         }
     }
 
-    private void follow(NodeId from, OfLeader said, Turn turn) {
+    private void follow(NodeId from, OfLeader said, EffectsBuilder turn) {
         if (said.epoch() < follower.acceptedEpoch()) {
             turn.send(from, new StaleEpoch(seat.generation(), follower.acceptedEpoch()));
             return;
@@ -130,7 +130,7 @@ public final class Zab implements Voter {
         follower.follow(from, said, turn);
     }
 
-    private void heardOf(long epoch, @Nullable NodeId candidate, Turn turn) {
+    private void heardOf(long epoch, @Nullable NodeId candidate, EffectsBuilder turn) {
         if (epoch > follower.acceptedEpoch()) {
             stepDown(turn);
             follower.promise(epoch, candidate, turn);
@@ -138,7 +138,7 @@ public final class Zab implements Voter {
     }
 
     @Override
-    public void resume(Turn turn) {
+    public void resume(EffectsBuilder turn) {
         if (leader != null) {
             leader.broadcast(turn);
             if (!leader.followers().confirm(turn)) {
@@ -147,7 +147,7 @@ public final class Zab implements Voter {
         }
     }
 
-    private void stepDown(Turn turn) {
+    private void stepDown(EffectsBuilder turn) {
         if (leader != null) {
             turn.mark(LogEvent.STEPPED_DOWN);
             seat.leadership().lost(turn.nowNanos());
@@ -157,7 +157,7 @@ public final class Zab implements Voter {
     }
 
     @Override
-    public void confirm(Turn turn) {
+    public void confirm(EffectsBuilder turn) {
         if (leader != null) {
             leader.followers().wantConfirmation(turn);
             resume(turn);

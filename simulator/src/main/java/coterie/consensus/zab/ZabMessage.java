@@ -4,15 +4,15 @@ import coterie.consensus.Generation;
 import coterie.consensus.LogMessage;
 import coterie.consensus.Snapshot;
 import coterie.consensus.history.Checkpoint;
-import coterie.consensus.history.Item;
-import coterie.consensus.history.Signature;
-import coterie.consensus.history.Stamp;
+import coterie.consensus.history.DiskIdentity;
+import coterie.consensus.history.HistoryItem;
+import coterie.consensus.history.ItemId;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The messages between ZAB processes, in the order of the protocol's phases. A zxid is a {@link
- * Stamp}.
+ * ItemId}.
  */
 public sealed interface ZabMessage extends LogMessage {
     @Override
@@ -32,7 +32,7 @@ public sealed interface ZabMessage extends LogMessage {
      * Discovery: the sender supports the candidate, and reports the last epoch that it has
      * promised.
      */
-    record CurrentEpoch(Generation generation, long acceptedEpoch, Signature signature)
+    record CurrentEpoch(Generation generation, long acceptedEpoch, DiskIdentity signature)
             implements ZabMessage {}
 
     /** Asks for a promise to accept nothing from an earlier epoch. */
@@ -48,8 +48,8 @@ public sealed interface ZabMessage extends LogMessage {
             long epoch,
             boolean isFirst,
             Recency recency,
-            Stamp committed,
-            Signature signature,
+            ItemId committed,
+            DiskIdentity signature,
             long sentNanos)
             implements ZabMessage {}
 
@@ -58,8 +58,8 @@ public sealed interface ZabMessage extends LogMessage {
             Generation generation,
             long epoch,
             @Nullable Checkpoint checkpoint,
-            Stamp previous,
-            List<Item> items,
+            ItemId previous,
+            List<HistoryItem> items,
             long sentNanos)
             implements OfLeader {
         @Override
@@ -72,18 +72,20 @@ public sealed interface ZabMessage extends LogMessage {
      * Broadcast: the next transaction. It names its predecessor because this network, unlike TCP,
      * reorders messages.
      */
-    record Proposal(Generation generation, long epoch, Stamp previous, Item item, long sentNanos)
+    record Proposal(
+            Generation generation, long epoch, ItemId previous, HistoryItem item, long sentNanos)
             implements OfLeader {}
 
     /** The sender has durably stored this epoch's history up to {@code upTo}. */
-    record Ack(Generation generation, long epoch, Stamp upTo, Signature signature, long sentNanos)
+    record Ack(
+            Generation generation, long epoch, ItemId upTo, DiskIdentity signature, long sentNanos)
             implements ZabMessage {}
 
     /** Tells a follower to deliver all transactions up to {@code upTo}. */
-    record Commit(Generation generation, long epoch, Stamp upTo) implements OfLeader {}
+    record Commit(Generation generation, long epoch, ItemId upTo) implements OfLeader {}
 
     /** A heartbeat, which shows a follower what it has missed. */
-    record Ping(Generation generation, long epoch, Stamp last, Stamp committed, long sentNanos)
+    record Ping(Generation generation, long epoch, ItemId last, ItemId committed, long sentNanos)
             implements OfLeader {}
 
     /** The sender has promised this later epoch. */

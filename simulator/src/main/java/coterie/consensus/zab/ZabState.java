@@ -2,7 +2,7 @@ package coterie.consensus.zab;
 
 import coterie.consensus.history.History;
 import coterie.consensus.member.DurableState;
-import coterie.consensus.member.Votes;
+import coterie.consensus.member.VoterState;
 import coterie.ring.NodeId;
 import org.jspecify.annotations.Nullable;
 
@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  */
 public record ZabState(
         long acceptedEpoch, @Nullable NodeId promisedTo, long currentEpoch, History history)
-        implements Votes {
+        implements VoterState {
     public static ZabState of(DurableState state) {
-        return state.votes() instanceof Votes.None
+        return state.votes() instanceof VoterState.None
                 ? new ZabState(0, null, 0, History.empty(state.snapshot()))
                 : (ZabState) state.votes();
     }

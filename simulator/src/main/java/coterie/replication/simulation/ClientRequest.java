@@ -16,15 +16,16 @@ final class ClientRequest {
     /** How much later than its time-out a request may be answered. */
     private static final long GRACE_NANOS = Scenario.MILLIS;
 
-    private final Cluster cluster;
-    private final NodeProcess process;
+    private final SimulatedCluster cluster;
+    private final SimulatedProcess process;
     private final String what;
     private final long sinceNanos;
     private final long timeoutNanos;
     private final Topology rings;
     private boolean answered;
 
-    ClientRequest(Cluster cluster, NodeProcess process, String what, long timeoutNanos) {
+    ClientRequest(
+            SimulatedCluster cluster, SimulatedProcess process, String what, long timeoutNanos) {
         this.cluster = cluster;
         this.process = process;
         this.what = what;

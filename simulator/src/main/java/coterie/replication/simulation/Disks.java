@@ -3,18 +3,18 @@ package coterie.replication.simulation;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Partitioner;
-import coterie.storage.Held;
 import coterie.storage.Hint;
-import coterie.storage.Owed;
+import coterie.storage.PendingRepair;
+import coterie.storage.RecordLookup;
 import coterie.storage.ShardMap;
 import coterie.storage.codec.HintCodec;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
-import coterie.storage.codec.OwedCodec;
+import coterie.storage.codec.PendingRepairCodec;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.core.SimulatedDisk;
-import coterie.storage.table.Table;
+import coterie.storage.table.ShardTable;
 import coterie.storage.version.Dot;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -69,16 +69,18 @@ final class Disks {
     }
 
     /** What the machine holds of the key as a replica. */
-    Held own(Key key) {
+    RecordLookup own(Key key) {
         byte[] record =
-                diskOf(key).found(Table.RECORDS).get(KeyCodec.recordKey(partitioner.of(key), key));
+                diskOf(key)
+                        .found(ShardTable.RECORDS)
+                        .get(KeyCodec.recordKey(partitioner.of(key), key));
         if (record == null) {
-            return Held.Missing.MISSING;
+            return RecordLookup.Missing.MISSING;
         }
         try {
-            return new Held.Found(RecordCodec.decode(ByteBuffer.wrap(record)));
+            return new RecordLookup.Found(RecordCodec.decode(ByteBuffer.wrap(record)));
         } catch (MalformedException _) {
-            return Held.Damaged.DAMAGED;
+            return RecordLookup.Damaged.DAMAGED;
         }
     }
 
@@ -88,7 +90,7 @@ final class Disks {
     }
 
     private byte @Nullable [] hintRow(NodeId target, Key key) {
-        NavigableMap<byte[], byte[]> hints = diskOf(key).found(Table.HINTS);
+        NavigableMap<byte[], byte[]> hints = diskOf(key).found(ShardTable.HINTS);
         if (hints.isEmpty()) {
             return null;
         }
@@ -108,11 +110,11 @@ final class Disks {
     }
 
     /** Whether the disk of its partition has it noted that it is owed. */
-    boolean owes(Owed owed) {
+    boolean owes(PendingRepair owed) {
         Output out = new Output();
-        OwedCodec.encode(out, owed);
+        PendingRepairCodec.encode(out, owed);
         int shard = new ShardMap(disks.size()).shardOf(owed.partition());
-        return disks.get(shard).found(Table.OWED).containsKey(out.toBytes());
+        return disks.get(shard).found(ShardTable.OWED).containsKey(out.toBytes());
     }
 
     /** Whether any of them was empty when it was taken into use, and all is not compared since. */
@@ -120,33 +122,33 @@ final class Disks {
         return disks.stream()
                 .anyMatch(disk ->
                         disk.isStartedEmpty()
-                                || disk.found(Table.OWED).keySet().stream()
+                                || disk.found(ShardTable.OWED).keySet().stream()
                                         .anyMatch(Disks::isOfEmptyStart));
     }
 
     private static boolean isOfEmptyStart(byte[] owed) {
-        return decoded(owed).reason() == Owed.Reason.EMPTY_START;
+        return decoded(owed).reason() == PendingRepair.Reason.EMPTY_START;
     }
 
-    private static Owed decoded(byte[] owed) {
+    private static PendingRepair decoded(byte[] owed) {
         try {
-            return OwedCodec.decode(ByteBuffer.wrap(owed));
+            return PendingRepairCodec.decode(ByteBuffer.wrap(owed));
         } catch (MalformedException malformed) {
             throw new IllegalStateException(malformed);
         }
     }
 
     /** All that is noted as owed. */
-    List<Owed> owed() {
+    List<PendingRepair> owed() {
         return disks.stream()
-                .flatMap(disk -> disk.found(Table.OWED).keySet().stream())
+                .flatMap(disk -> disk.found(ShardTable.OWED).keySet().stream())
                 .map(Disks::decoded)
                 .toList();
     }
 
     /** How many hints all disks keep, for anybody. */
     int hints() {
-        return disks.stream().mapToInt(disk -> disk.found(Table.HINT_ORDER).size()).sum();
+        return disks.stream().mapToInt(disk -> disk.found(ShardTable.HINT_ORDER).size()).sum();
     }
 
     /**
@@ -154,9 +156,9 @@ final class Disks {
      * as the disk can tell.
      */
     boolean owns(Key key, Dot dot, int copies) {
-        Held held = own(key);
+        RecordLookup held = own(key);
         return !held.verified()
-                || (held instanceof Held.Found found
+                || (held instanceof RecordLookup.Found found
                         && found.record().copies() >= copies
                         && held.siblings().context().covers(dot));
     }

@@ -13,7 +13,7 @@ import java.util.TreeMap;
  */
 final class IssuedDots {
 
-    private final Findings findings;
+    private final Violations findings;
     private final Map<Issue, String> uses = new TreeMap<>();
 
     private record Issue(long incarnation, long counter) implements Comparable<Issue> {
@@ -27,7 +27,7 @@ final class IssuedDots {
         }
     }
 
-    IssuedDots(Findings findings) {
+    IssuedDots(Violations findings) {
         this.findings = findings;
     }
 

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class KeyHistory {
 
     private final Key key;
-    private final Findings findings;
+    private final Violations findings;
     private final IssuedDots issued;
     private final List<Write> writes = new ArrayList<>();
     private final Map<Dot, Write> byDot = new TreeMap<>();
@@ -51,7 +51,7 @@ final class KeyHistory {
     /** All that anybody has ever claimed to have seen. */
     private CausalContext claimed = CausalContext.EMPTY;
 
-    KeyHistory(Key key, Findings findings, IssuedDots issued) {
+    KeyHistory(Key key, Violations findings, IssuedDots issued) {
         this.key = key;
         this.findings = findings;
         this.issued = issued;
@@ -91,7 +91,7 @@ final class KeyHistory {
         writes.add(write);
         byDot.put(dot, write);
         if (!(update.value() instanceof Tombstone)) {
-            String name = Values.name(update.value());
+            String name = NamedValues.name(update.value());
             Write before = byName.putIfAbsent(name, write);
             findings.require(
                     !undone.containsKey(name),
@@ -156,7 +156,7 @@ final class KeyHistory {
                         Rule.NO_SIBLING_INVENTED,
                         holder
                                 + " has "
-                                + Values.name(sibling.value())
+                                + NamedValues.name(sibling.value())
                                 + " under "
                                 + sibling.dot()
                                 + ", which is "

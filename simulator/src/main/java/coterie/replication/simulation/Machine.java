@@ -1,11 +1,11 @@
 package coterie.replication.simulation;
 
-import coterie.replication.rollback.Lives;
+import coterie.replication.rollback.RunHistory;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.simulator.Clock;
-import coterie.storage.Held;
 import coterie.storage.Hint;
+import coterie.storage.RecordLookup;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.core.Durability;
 import coterie.storage.core.SimulatedDisk;
@@ -35,7 +35,7 @@ final class Machine {
     /** One of so many scans finds the shard too busy. */
     private static final int REJECTED_READS = 200;
 
-    private final Cluster cluster;
+    private final SimulatedCluster cluster;
     private final NodeId id;
     private final Disks disks;
     private final long[] slownessNanos;
@@ -43,8 +43,8 @@ final class Machine {
     private final Clock clock;
     private final Map<TreeQuery, TreeView> trees = new HashMap<>();
     private @Nullable StateDisk metadataLog;
-    private StateDisk lives = new StateDisk(Lives.NONE.encode());
-    private @Nullable NodeProcess process;
+    private StateDisk lives = new StateDisk(RunHistory.NONE.encode());
+    private @Nullable SimulatedProcess process;
     private boolean retired;
     private boolean givenUp;
     private long clockSkewMillis;
@@ -59,7 +59,7 @@ final class Machine {
     /**
      * @param clock by which its processes live
      */
-    Machine(Cluster cluster, NodeId id, int shards, SplittableRandom random, Clock clock) {
+    Machine(SimulatedCluster cluster, NodeId id, int shards, SplittableRandom random, Clock clock) {
         this.cluster = cluster;
         this.id = id;
         this.random = random;
@@ -81,7 +81,7 @@ final class Machine {
             cluster.schedule().note("start", id.value());
             cluster.keptHints().checkAllOf(this);
             stopping = false;
-            NodeProcess starting = new NodeProcess(cluster, this, random.split());
+            SimulatedProcess starting = new SimulatedProcess(cluster, this, random.split());
             process = starting;
             starting.start();
         }
@@ -101,11 +101,11 @@ final class Machine {
 
     /** Ends the process at once; what its disks had not synced is lost. */
     void crash() {
-        NodeProcess dying = process;
+        SimulatedProcess dying = process;
         if (dying != null) {
             cluster.schedule().note("crash", id.value());
             if (disks.hints() > 0) {
-                cluster.befell(Mishap.CRASHED_WITH_HINTS);
+                cluster.befell(CoverageEvent.CRASHED_WITH_HINTS);
             }
             process = null;
             dying.die();
@@ -152,7 +152,7 @@ final class Machine {
      * time later.
      */
     void stop(long lingeringNanos, Runnable then) {
-        NodeProcess closing = process;
+        SimulatedProcess closing = process;
         if (closing == null || stopping) {
             return;
         }
@@ -173,7 +173,7 @@ final class Machine {
         }
     }
 
-    private void end(NodeProcess closing, Runnable then) {
+    private void end(SimulatedProcess closing, Runnable then) {
         if (process == closing) {
             crash();
             then.run();
@@ -182,7 +182,10 @@ final class Machine {
 
     /** Opens what a disk holds. Where a start fails for want of room, an operator makes some. */
     SimulatedShard open(
-            int shard, NodeProcess owner, SimulatedMailbox mailbox, SplittableRandom engineRandom) {
+            int shard,
+            SimulatedProcess owner,
+            SimulatedMailbox mailbox,
+            SplittableRandom engineRandom) {
         try {
             return tryToOpen(shard, owner, mailbox, engineRandom);
         } catch (UncheckedIOException full) {
@@ -193,10 +196,13 @@ final class Machine {
     }
 
     private SimulatedShard tryToOpen(
-            int shard, NodeProcess owner, SimulatedMailbox mailbox, SplittableRandom engineRandom) {
+            int shard,
+            SimulatedProcess owner,
+            SimulatedMailbox mailbox,
+            SplittableRandom engineRandom) {
         String name = id + "." + shard + " sync";
-        Fault fault = cluster.scenario().fault();
-        if (fault == Fault.KEEPS_BIRTH) {
+        PlantedFault fault = cluster.scenario().fault();
+        if (fault == PlantedFault.KEEPS_BIRTH) {
             disks.disk(shard).keepBirths();
         }
         SimulatedShard opened =
@@ -214,7 +220,9 @@ final class Machine {
                                 () ->
                                         slownessNanos[shard]
                                                 + cluster.scenario().pace().syncNanos(engineRandom),
-                                fault == Fault.KEEPS_INCARNATION ? always(shard) : engineRandom));
+                                fault == PlantedFault.KEEPS_INCARNATION
+                                        ? always(shard)
+                                        : engineRandom));
         opened.rejectReads(() -> engineRandom.nextInt(REJECTED_READS) == 0 && !cluster.isHealing());
         return opened;
     }
@@ -225,7 +233,7 @@ final class Machine {
         return () -> number;
     }
 
-    private StorageSettings settings(Fault fault) {
+    private StorageSettings settings(PlantedFault fault) {
         Scenario scenario = cluster.scenario();
         StorageSettings settings =
                 StorageSettings.defaults(1)
@@ -233,7 +241,7 @@ final class Machine {
                         .withHintBytes(scenario.upkeep().hintBytes())
                         .withOverlayBytes(LITTLE_BYTES)
                         .withKeptIdle(scenario.keptIdle());
-        return fault == Fault.ACKNOWLEDGES_EARLY
+        return fault == PlantedFault.ACKNOWLEDGES_EARLY
                 ? settings.withDurability(Durability.ASYNC, Duration.ofMillis(200))
                 : settings;
     }
@@ -249,13 +257,13 @@ final class Machine {
         shards.forEach(disks::wipe);
         if (shards.size() == disks.shards()) {
             metadataLog = null;
-            lives = new StateDisk(Lives.NONE.encode());
+            lives = new StateDisk(RunHistory.NONE.encode());
         }
         sinceAtWipe = storedLives().since();
         cluster.keptHints().wiped(this, shards);
-        cluster.befell(Mishap.DISK_LOST);
+        cluster.befell(CoverageEvent.DISK_LOST);
         if (withHints && disks.hints() == 0) {
-            cluster.befell(Mishap.HINTS_LOST_WITH_DISK);
+            cluster.befell(CoverageEvent.HINTS_LOST_WITH_DISK);
         }
     }
 
@@ -273,7 +281,7 @@ final class Machine {
         disks.putBack(copies);
         lives = new StateDisk(livesThen);
         cluster.keptHints().wiped(this, IntStream.range(0, copies.size()).boxed().toList());
-        cluster.befell(Mishap.DISK_PUT_BACK);
+        cluster.befell(CoverageEvent.DISK_PUT_BACK);
     }
 
     /** Gives its files another identity, as copying them one by one does. */
@@ -317,7 +325,7 @@ final class Machine {
     }
 
     /** What is on the disk under the key, whether or not a process runs. */
-    Held durably(Key key) {
+    RecordLookup durably(Key key) {
         return disks.own(key);
     }
 
@@ -325,7 +333,7 @@ final class Machine {
     void damage(Key key) {
         if (disks.damage(key)) {
             cluster.schedule().note("damage", id + " " + key);
-            cluster.befell(Mishap.RECORD_ROTTED);
+            cluster.befell(CoverageEvent.RECORD_ROTTED);
         }
     }
 
@@ -335,7 +343,7 @@ final class Machine {
         if (hint != null && disks.damageHint(target, key)) {
             cluster.schedule().note("damage", id + " " + key + " for " + target);
             cluster.keptHints().rotted(this, target, key, hint);
-            cluster.befell(Mishap.HINT_ROTTED);
+            cluster.befell(CoverageEvent.HINT_ROTTED);
         }
     }
 
@@ -366,15 +374,15 @@ final class Machine {
                         () ->
                                 cluster.befell(
                                         stored
-                                                ? Mishap.FAILED_COMMIT_STORED
-                                                : Mishap.COMMIT_FAILED));
+                                                ? CoverageEvent.FAILED_COMMIT_STORED
+                                                : CoverageEvent.COMMIT_FAILED));
     }
 
     void setClockSkewMillis(long millis) {
         cluster.schedule().note("clock", id + " " + millis);
         clockSkewMillis = millis;
         if (Math.abs(millis) > HOUR_MILLIS) {
-            cluster.befell(Mishap.CLOCK_AN_HOUR_OFF);
+            cluster.befell(CoverageEvent.CLOCK_AN_HOUR_OFF);
         }
     }
 
@@ -382,7 +390,7 @@ final class Machine {
         return cluster.schedule().time().wallMillis() + clockSkewMillis;
     }
 
-    @Nullable NodeProcess process() {
+    @Nullable SimulatedProcess process() {
         return process;
     }
 
@@ -395,9 +403,9 @@ final class Machine {
         return lives;
     }
 
-    Lives storedLives() {
+    RunHistory storedLives() {
         try {
-            return Lives.decode(lives.found());
+            return RunHistory.decode(lives.found());
         } catch (MalformedException malformed) {
             throw new IllegalStateException("a node saves what cannot be read", malformed);
         }

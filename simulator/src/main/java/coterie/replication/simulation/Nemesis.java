@@ -1,10 +1,10 @@
 package coterie.replication.simulation;
 
-import coterie.replication.api.Count;
 import coterie.replication.api.Quorum;
-import coterie.replication.api.QuorumTerms;
+import coterie.replication.api.QuorumSpec;
+import coterie.replication.api.ReplicaCount;
 import coterie.replication.message.Message;
-import coterie.replication.message.Request;
+import coterie.replication.message.PeerRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
@@ -21,27 +21,27 @@ final class Nemesis {
     private static final long LONGEST_DRAIN_NANOS = 300 * Scenario.MILLIS;
     private static final long FARTHEST_CLOCK_MILLIS = 7_200_000;
 
-    private final Cluster cluster;
+    private final SimulatedCluster cluster;
     private final SplittableRandom random;
-    private final Cuts cuts;
-    private final Wipes wipes;
-    private final OldCopies oldCopies;
+    private final NetworkPartitions cuts;
+    private final DiskWipes wipes;
+    private final DiskRollbacks oldCopies;
     private boolean stopped;
     private int strays;
 
-    Nemesis(Cluster cluster, SplittableRandom random) {
+    Nemesis(SimulatedCluster cluster, SplittableRandom random) {
         this.cluster = cluster;
         this.random = random;
-        this.cuts = new Cuts(cluster, random.split());
-        this.wipes = new Wipes(cluster, random.split());
-        this.oldCopies = new OldCopies(cluster, wipes, random.split());
+        this.cuts = new NetworkPartitions(cluster, random.split());
+        this.wipes = new DiskWipes(cluster, random.split());
+        this.oldCopies = new DiskRollbacks(cluster, wipes, random.split());
     }
 
     void start() {
         repeat(cluster.scenario().troubles().everyNanos(), this::strike);
         repeat(
                 cluster.scenario().troubles().damageEveryNanos(),
-                new Damage(cluster, random.split())::strike);
+                new CorruptionInjector(cluster, random.split())::strike);
         repeat(cluster.scenario().troubles().wipeEveryNanos(), this::wipe);
         repeat(cluster.scenario().troubles().wipeEveryNanos(), this::putBack);
         cluster.onIssue(this::strikeWriter);
@@ -135,7 +135,7 @@ final class Nemesis {
     }
 
     private void babble(Machine machine) {
-        NodeProcess process = machine.process();
+        SimulatedProcess process = machine.process();
         if (process != null) {
             process.babble(random.nextLong(LONGEST_TROUBLE_NANOS));
         }
@@ -148,27 +148,27 @@ final class Nemesis {
     private void misdirect(Machine machine) {
         Ring ring = cluster.ring();
         Key key = pick(cluster.scenario().keys());
-        NodeProcess process = machine.process();
+        SimulatedProcess process = machine.process();
         boolean stranger =
                 !ring.preferenceList(ring.partitioner().of(key), 1).isPrimary(machine.id());
         if (process != null && stranger && !cluster.scenario().turnover().agreed()) {
             String name = "stray-" + strays++;
             cluster.history(key).undone(name, "nothing, since nobody wrote it");
             Message stray =
-                    new Request.ForwardWrite(
+                    new PeerRequest.ForwardWrite(
                             random.nextLong() >>> 1,
                             ring.epoch(),
                             key,
                             null,
-                            Values.named(name, 0),
-                            new QuorumTerms(1, Count.Word.ONE, Quorum.Kind.STRICT),
+                            NamedValues.named(name, 0),
+                            new QuorumSpec(1, ReplicaCount.Word.ONE, Quorum.Kind.STRICT),
                             1_000);
             process.hear(pick(cluster.machines()).id(), stray);
         }
     }
 
     private void stall(Machine machine) {
-        NodeProcess process = machine.process();
+        SimulatedProcess process = machine.process();
         if (process != null) {
             process.stall(random.nextInt(4), random.nextLong(LONGEST_STALL_NANOS));
         }

@@ -7,17 +7,17 @@ import coterie.storage.CellListener;
 import coterie.storage.CellReader;
 import coterie.storage.CellUpdate;
 import coterie.storage.Change;
-import coterie.storage.Collect;
+import coterie.storage.CommitStep;
 import coterie.storage.CoordinatedWrite;
-import coterie.storage.Held;
 import coterie.storage.HintCount;
-import coterie.storage.KeepWritten;
-import coterie.storage.Owed;
-import coterie.storage.OwedChange;
+import coterie.storage.PendingRepair;
+import coterie.storage.PendingRepairChange;
+import coterie.storage.Purge;
+import coterie.storage.RecordLookup;
 import coterie.storage.Slot;
-import coterie.storage.Step;
 import coterie.storage.StorageEngine;
 import coterie.storage.StorageStatistics;
+import coterie.storage.StoreWriteAsHint;
 import coterie.storage.StoredRecord;
 import coterie.storage.TableScan;
 import coterie.storage.Update;
@@ -41,19 +41,19 @@ import org.jspecify.annotations.Nullable;
  */
 final class ObservedEngine implements StorageEngine {
 
-    private final Cluster cluster;
+    private final SimulatedCluster cluster;
     private final NodeId node;
     private final SimulatedMailbox mailbox;
     private final StorageEngine engine;
-    private final Sabotage sabotage;
-    private final EngineSabotage engineSabotage;
+    private final FaultInjector sabotage;
+    private final EngineFaultInjector engineSabotage;
     private final SplittableRandom random;
 
     ObservedEngine(
-            Cluster cluster,
+            SimulatedCluster cluster,
             SimulatedMailbox mailbox,
             StorageEngine engine,
-            Sabotage sabotage,
+            FaultInjector sabotage,
             SplittableRandom random) {
         this.cluster = cluster;
         this.mailbox = mailbox;
@@ -61,23 +61,23 @@ final class ObservedEngine implements StorageEngine {
         this.engine = engine;
         this.sabotage = sabotage;
         this.random = random;
-        this.engineSabotage = new EngineSabotage(cluster, node);
+        this.engineSabotage = new EngineFaultInjector(cluster, node);
         engineSabotage.opened(engine);
     }
 
     @Override
-    public void update(List<Step> steps) {
+    public void update(List<CommitStep> steps) {
         UpdateOutcome unasked = sabotage.unasked(steps.getFirst().update());
         if (unasked != null) {
             mailbox.post(() -> steps.getFirst().listener().completed(unasked));
             return;
         }
-        List<Step> observed = new ArrayList<>();
+        List<CommitStep> observed = new ArrayList<>();
         Observer write = null;
-        for (Step step : steps) {
+        for (CommitStep step : steps) {
             Observer observer = new Observer(step, write);
             observed.add(
-                    new Step(
+                    new CommitStep(
                             step.slot(),
                             engineSabotage.instead(step.slot(), step.update()),
                             observer));
@@ -101,7 +101,7 @@ final class ObservedEngine implements StorageEngine {
         /**
          * @param write of the write that stands before it in the same commit
          */
-        Observer(Step step, @Nullable Observer write) {
+        Observer(CommitStep step, @Nullable Observer write) {
             this.slot = step.slot();
             this.asked = step.update();
             this.listener = step.listener();
@@ -122,14 +122,14 @@ final class ObservedEngine implements StorageEngine {
             if (change instanceof Change.Store store) {
                 written = store.record();
             }
-            if (asked instanceof Collect && change instanceof Change.Remove) {
+            if (asked instanceof Purge && change instanceof Change.Remove) {
                 collected = cluster.machine(node).durably(slot.key()).siblings();
-            } else if (asked instanceof Collect collect && change instanceof Change.Store) {
+            } else if (asked instanceof Purge collect && change instanceof Change.Store) {
                 shortened = collect.idle();
             }
             isInPlaceOfRotten = isRotten();
             observe(slot, asked, change);
-            if (!(asked instanceof KeepWritten)) {
+            if (!(asked instanceof StoreWriteAsHint)) {
                 cluster.narrator().merged(node, slot.key(), change);
             }
             sabotage.coordinate(() -> listener.merged(sabotage.decided(change)));
@@ -137,7 +137,7 @@ final class ObservedEngine implements StorageEngine {
 
         @Override
         public void completed(UpdateOutcome outcome) {
-            if (!(asked instanceof KeepWritten)) {
+            if (!(asked instanceof StoreWriteAsHint)) {
                 cluster.schedule().note("completed at " + node, outcome.toString());
                 cluster.narrator().completed(node, slot.key(), outcome);
             }
@@ -186,18 +186,18 @@ final class ObservedEngine implements StorageEngine {
      * Answers at once or, as an engine may, a little later, with what was held when it was asked.
      */
     @Override
-    public void read(Key key, Consumer<Held> listener) {
+    public void read(Key key, Consumer<RecordLookup> listener) {
         engine.read(key, observed(key, listener));
     }
 
     @Override
-    public void readWithHints(Key key, Consumer<Held> listener) {
+    public void readWithHints(Key key, Consumer<RecordLookup> listener) {
         engine.readWithHints(key, observed(key, listener));
     }
 
-    private Consumer<Held> observed(Key key, Consumer<Held> listener) {
+    private Consumer<RecordLookup> observed(Key key, Consumer<RecordLookup> listener) {
         return found -> {
-            Held held = engineSabotage.trusted(found);
+            RecordLookup held = engineSabotage.trusted(found);
             cluster.history(key).examine(held.siblings(), "the replica " + node);
             cluster.narrator().read(node, key, held);
             long delay = cluster.scenario().pace().readNanos(random);
@@ -244,19 +244,19 @@ final class ObservedEngine implements StorageEngine {
     }
 
     @Override
-    public SortedMap<Owed, Long> owed() {
+    public SortedMap<PendingRepair, Long> owed() {
         return engine.owed();
     }
 
     @Override
-    public void change(OwedChange change, Runnable durable) {
+    public void change(PendingRepairChange change, Runnable durable) {
         if (engineSabotage.forgets(change)) {
             mailbox.post(durable);
         } else {
             engine.change(
                     change,
                     () -> {
-                        if (change instanceof OwedChange.Settle settled
+                        if (change instanceof PendingRepairChange.Settle settled
                                 && !engine.owed().containsKey(settled.owed())) {
                             cluster.keptHints().settled(node, settled.owed());
                         }

@@ -7,7 +7,7 @@ import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
-import coterie.storage.Collect;
+import coterie.storage.Purge;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -45,12 +45,12 @@ public record Scenario(
         long thinkNanos,
         int requestsInFlight,
         int siblings,
-        Weather weather,
-        Troubles troubles,
-        Pace pace,
-        Upkeep upkeep,
-        Turnover turnover,
-        Fault fault) {
+        NetworkFaults weather,
+        NodeFailures troubles,
+        LatencyModel pace,
+        RepairConfig upkeep,
+        MembershipChurn turnover,
+        PlantedFault fault) {
 
     static final long MILLIS = 1_000_000L;
 
@@ -72,11 +72,11 @@ public record Scenario(
      * @param straggling the share that is delayed much longer, and so reordered
      * @param broken the share after which the connection breaks
      */
-    public record Weather(
+    public record NetworkFaults(
             long delayNanos, double dropped, double doubled, double straggling, double broken) {
 
         /** Nothing is lost, and little is late. */
-        public static final Weather FAIR = new Weather(MILLIS / 2, 0, 0, 0, 0);
+        public static final NetworkFaults FAIR = new NetworkFaults(MILLIS / 2, 0, 0, 0, 0);
     }
 
     /**
@@ -89,7 +89,7 @@ public record Scenario(
      *     in flight or syncing
      * @param longestDownNanos the maximum downtime of a node
      */
-    public record Troubles(
+    public record NodeFailures(
             long everyNanos,
             long damageEveryNanos,
             long wipeEveryNanos,
@@ -97,7 +97,7 @@ public record Scenario(
             long longestDownNanos) {
 
         /** Nothing. */
-        public static final Troubles NONE = new Troubles(0, 0, 0, 0, MILLIS);
+        public static final NodeFailures NONE = new NodeFailures(0, 0, 0, 0, MILLIS);
     }
 
     /**
@@ -109,25 +109,25 @@ public record Scenario(
      * @param budgetBytes a shard's repair budget per second, or 0 for a rate that does not affect
      *     clients
      */
-    public record Upkeep(
+    public record RepairConfig(
             HintSettings hints, long hintBytes, RepairSettings repair, long budgetBytes) {
 
         static final RepairSettings ROUNDS_ON_DEMAND = new RepairSettings(false, 3_600_000, 20_000);
 
         /** As of nodes that were told nothing. */
-        public static final Upkeep DEFAULT =
-                new Upkeep(HintSettings.DEFAULT, 1L << 20, ROUNDS_ON_DEMAND, 0);
+        public static final RepairConfig DEFAULT =
+                new RepairConfig(HintSettings.DEFAULT, 1L << 20, ROUNDS_ON_DEMAND, 0);
 
         /** Nobody stands in for anybody. */
-        public static final Upkeep WITHOUT_HINTS =
-                new Upkeep(new HintSettings(false, 1), 1L << 20, ROUNDS_ON_DEMAND, 0);
+        public static final RepairConfig WITHOUT_HINTS =
+                new RepairConfig(new HintSettings(false, 1), 1L << 20, ROUNDS_ON_DEMAND, 0);
     }
 
     /**
      * The scenario of a seed, with so many nodes and shards, or as many as the seed decides where 0
      * is given.
      */
-    public static Scenario of(long seed, int nodes, int shards, Fault fault) {
+    public static Scenario of(long seed, int nodes, int shards, PlantedFault fault) {
         SplittableRandom random = new SplittableRandom(seed);
         int members = nodes > 0 ? nodes : random.nextInt(3, 7);
         int partitions = 1 << random.nextInt(2, 5);
@@ -151,9 +151,9 @@ public record Scenario(
                 random.nextInt(5) == 0 ? random.nextInt(2, 6) : 100,
                 weather(random),
                 troubles(random, patient),
-                Pace.VARIED,
+                LatencyModel.VARIED,
                 upkeep(random),
-                Turnover.NONE,
+                MembershipChurn.NONE,
                 fault);
     }
 
@@ -161,7 +161,7 @@ public record Scenario(
      * A scenario in which nodes are away all the time, and others keep for them what nobody else
      * has: mistakes that need much bad luck elsewhere show here soon.
      */
-    static Scenario ofAbsences(long seed, Fault fault) {
+    static Scenario ofAbsences(long seed, PlantedFault fault) {
         SplittableRandom random = new SplittableRandom(seed);
         int members = random.nextInt(4, 7);
         return new Scenario(
@@ -174,25 +174,25 @@ public record Scenario(
                 10 * MILLIS,
                 4_096,
                 100,
-                Weather.FAIR,
-                new Troubles(60 * MILLIS, 60 * MILLIS, 0, 0.05, 1_500 * MILLIS),
-                Pace.VARIED,
-                new Upkeep(
+                NetworkFaults.FAIR,
+                new NodeFailures(60 * MILLIS, 60 * MILLIS, 0, 0.05, 1_500 * MILLIS),
+                LatencyModel.VARIED,
+                new RepairConfig(
                         new HintSettings(true, random.nextLong(50, 500)),
-                        Upkeep.DEFAULT.hintBytes(),
-                        Upkeep.ROUNDS_ON_DEMAND,
+                        RepairConfig.DEFAULT.hintBytes(),
+                        RepairConfig.ROUNDS_ON_DEMAND,
                         0),
-                Turnover.NONE,
+                MembershipChurn.NONE,
                 fault);
     }
 
     /** The scenario of a seed in which the ring changes so often while clients work. */
-    public static Scenario ofChanges(long seed, int changes, Fault fault) {
+    public static Scenario ofChanges(long seed, int changes, PlantedFault fault) {
         return ofChanges(seed, changes, fault, LogProtocol.PAXOS);
     }
 
     /** The same over any protocol of the log. */
-    public static Scenario ofChanges(long seed, int changes, Fault fault, LogProtocol log) {
+    public static Scenario ofChanges(long seed, int changes, PlantedFault fault, LogProtocol log) {
         SplittableRandom random = new SplittableRandom(seed ^ 0x7E_11);
         int members = random.nextInt(3, 6);
         int partitions = 1 << random.nextInt(2, 5);
@@ -200,7 +200,7 @@ public record Scenario(
         for (int i = 0; i < members; i++) {
             shards.add(List.of(1, 2, 4).get(random.nextInt(3)));
         }
-        Troubles troubles = troubles(random, false);
+        NodeFailures troubles = troubles(random, false);
         return new Scenario(
                 seed,
                 ring(members, partitions, random),
@@ -212,22 +212,22 @@ public record Scenario(
                 4_096,
                 100,
                 weather(random),
-                new Troubles(
+                new NodeFailures(
                         5 * troubles.everyNanos(),
                         5 * troubles.damageEveryNanos(),
                         5 * troubles.wipeEveryNanos(),
                         troubles.crashes() / 5,
                         troubles.longestDownNanos()),
-                Pace.VARIED,
+                LatencyModel.VARIED,
                 upkeep(random),
-                Turnover.draw(random, changes, log),
+                MembershipChurn.draw(random, changes, log),
                 fault);
     }
 
     /** A cluster of four nodes to which happens what a test has in mind, and nothing else. */
-    static Scenario ofPlot(long seed, int clients, int driftMillionths, Fault fault) {
+    static Scenario ofPlot(long seed, int clients, int driftMillionths, PlantedFault fault) {
         SplittableRandom random = new SplittableRandom(seed ^ 0x91_07);
-        Turnover plain = Turnover.ON_DEMAND;
+        MembershipChurn plain = MembershipChurn.ON_DEMAND;
         return new Scenario(
                 seed,
                 ring(4, STAGED_PARTITIONS, null),
@@ -238,11 +238,11 @@ public record Scenario(
                 50 * MILLIS,
                 4_096,
                 100,
-                new Weather(random.nextLong(MILLIS / 5, 4 * MILLIS), 0, 0, 0.01, 0),
-                Troubles.NONE,
-                Pace.VARIED,
-                Upkeep.DEFAULT,
-                new Turnover(
+                new NetworkFaults(random.nextLong(MILLIS / 5, 4 * MILLIS), 0, 0, 0.01, 0),
+                NodeFailures.NONE,
+                LatencyModel.VARIED,
+                RepairConfig.DEFAULT,
+                new MembershipChurn(
                         true,
                         0,
                         plain.maxMembers(),
@@ -267,8 +267,8 @@ public record Scenario(
                 thinkNanos,
                 requestsInFlight,
                 siblings,
-                Weather.FAIR,
-                Troubles.NONE,
+                NetworkFaults.FAIR,
+                NodeFailures.NONE,
                 pace,
                 upkeep,
                 turnover,
@@ -280,11 +280,11 @@ public record Scenario(
      * befalls it, and everything of a kind takes the same time.
      */
     static Scenario staged(int nodes, boolean hints) {
-        return staged(nodes, hints ? Upkeep.DEFAULT : Upkeep.WITHOUT_HINTS);
+        return staged(nodes, hints ? RepairConfig.DEFAULT : RepairConfig.WITHOUT_HINTS);
     }
 
     /** The same, with nodes that were told how to keep and to repair. */
-    static Scenario staged(int nodes, Upkeep upkeep) {
+    static Scenario staged(int nodes, RepairConfig upkeep) {
         return new Scenario(
                 0,
                 ring(nodes, STAGED_PARTITIONS, null),
@@ -295,32 +295,33 @@ public record Scenario(
                 0,
                 4_096,
                 100,
-                Weather.FAIR,
-                Troubles.NONE,
-                Pace.STEADY,
+                NetworkFaults.FAIR,
+                NodeFailures.NONE,
+                LatencyModel.STEADY,
                 upkeep,
-                Turnover.NONE,
-                Fault.NONE);
+                MembershipChurn.NONE,
+                PlantedFault.NONE);
     }
 
-    private static Upkeep upkeep(SplittableRandom random) {
+    private static RepairConfig upkeep(SplittableRandom random) {
         HintSettings hints =
                 switch (random.nextInt(5)) {
-                    case 0 -> Upkeep.WITHOUT_HINTS.hints();
+                    case 0 -> RepairConfig.WITHOUT_HINTS.hints();
                     case 1, 2 -> HintSettings.DEFAULT;
                     default -> new HintSettings(true, random.nextLong(50, 3_000));
                 };
-        long bytes = random.nextInt(3) > 0 ? Upkeep.DEFAULT.hintBytes() : random.nextLong(2_000);
+        long bytes =
+                random.nextInt(3) > 0 ? RepairConfig.DEFAULT.hintBytes() : random.nextLong(2_000);
         boolean rounds = random.nextInt(4) > 0;
         long interval = random.nextLong(1_000, 15_000);
-        return new Upkeep(
+        return new RepairConfig(
                 hints, bytes, new RepairSettings(rounds, interval, TOMBSTONE_MIN_AGE_MILLIS), 0);
     }
 
-    private static Weather weather(SplittableRandom random) {
+    private static NetworkFaults weather(SplittableRandom random) {
         return random.nextInt(6) == 0
-                ? Weather.FAIR
-                : new Weather(
+                ? NetworkFaults.FAIR
+                : new NetworkFaults(
                         random.nextLong(MILLIS / 5, 20 * MILLIS),
                         rarely(random, 0.1),
                         rarely(random, 0.1),
@@ -328,10 +329,10 @@ public record Scenario(
                         rarely(random, 0.01));
     }
 
-    private static Troubles troubles(SplittableRandom random, boolean patient) {
+    private static NodeFailures troubles(SplittableRandom random, boolean patient) {
         return random.nextInt(8) == 0
-                ? Troubles.NONE
-                : new Troubles(
+                ? NodeFailures.NONE
+                : new NodeFailures(
                         random.nextLong(50, 1_500) * (patient ? TIMEOUT : 1) * MILLIS,
                         random.nextBoolean()
                                 ? 0
@@ -372,7 +373,7 @@ public record Scenario(
 
     /** The most idle entries that contexts keep: few in every other run, to see them forgotten. */
     int keptIdle() {
-        return seed % 2 == 0 ? 1 : Collect.KEPT_IDLE;
+        return seed % 2 == 0 ? 1 : Purge.KEPT_IDLE;
     }
 
     /** Whether clients take long, so that deletions are forgotten and hints grow old meanwhile. */

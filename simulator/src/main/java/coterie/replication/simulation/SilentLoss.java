@@ -2,7 +2,7 @@ package coterie.replication.simulation;
 
 import coterie.ring.Key;
 import coterie.ring.NodeId;
-import coterie.storage.Held;
+import coterie.storage.RecordLookup;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -17,10 +17,10 @@ import java.util.TreeSet;
  */
 final class SilentLoss {
 
-    private final Cluster cluster;
+    private final SimulatedCluster cluster;
     private final SplittableRandom random;
 
-    SilentLoss(Cluster cluster, SplittableRandom random) {
+    SilentLoss(SimulatedCluster cluster, SplittableRandom random) {
         this.cluster = cluster;
         this.random = random;
     }
@@ -34,7 +34,7 @@ final class SilentLoss {
         for (Key key : cluster.scenario().keys()) {
             List<Machine> holders =
                     cluster.machines().stream()
-                            .filter(machine -> machine.durably(key) instanceof Held.Found)
+                            .filter(machine -> machine.durably(key) instanceof RecordLookup.Found)
                             .toList();
             if (holders.size() > 1 && isHeldByPrimaries(key, holders)) {
                 Machine victim = holders.get(random.nextInt(holders.size()));
@@ -45,14 +45,14 @@ final class SilentLoss {
             }
         }
         if (losers.size() > 1) {
-            cluster.befell(Mishap.RECORDS_LOST_AT_SEVERAL);
+            cluster.befell(CoverageEvent.RECORDS_LOST_AT_SEVERAL);
         }
         return !losers.isEmpty();
     }
 
     /** Whoever is none gets nothing back, so it must not have been the one who knew of the N. */
     private boolean isHeldByPrimaries(Key key, List<Machine> holders) {
-        Held.Found found = (Held.Found) holders.getFirst().durably(key);
+        RecordLookup.Found found = (RecordLookup.Found) holders.getFirst().durably(key);
         List<NodeId> primaries = cluster.primaries(key, found.record().copies());
         return primaries.size() > 1
                 && holders.stream().allMatch(machine -> primaries.contains(machine.id()));

@@ -8,15 +8,15 @@ import java.util.SplittableRandom;
  */
 final class SimulatedEnvironment extends FakeEnvironment {
 
-    private final Schedule schedule;
-    private final NodeProcess process;
+    private final TracedScheduler schedule;
+    private final SimulatedProcess process;
     private final SimulatedMailbox mailbox;
 
     private final String timerName;
 
     SimulatedEnvironment(
-            Schedule schedule,
-            NodeProcess process,
+            TracedScheduler schedule,
+            SimulatedProcess process,
             SimulatedMailbox mailbox,
             SplittableRandom random,
             String name) {

@@ -10,8 +10,8 @@ import coterie.consensus.member.LogSettings;
 import coterie.consensus.member.MemberMessage;
 import coterie.consensus.paxos.PaxosMessage;
 import coterie.consensus.simulation.LogProtocol;
-import coterie.replication.cluster.LogKeeping;
-import coterie.replication.message.Consensus;
+import coterie.replication.cluster.ConsensusProtocol;
+import coterie.replication.message.ConsensusMessage;
 import coterie.replication.message.Message;
 import coterie.replication.paxos.DurableStateCodec;
 import coterie.replication.paxos.PaxosLog;
@@ -27,7 +27,7 @@ import java.util.random.RandomGenerator;
  * Provides the consensus protocol of a simulated cluster's metadata log. Paxos uses its real
  * codecs. Raft and ZAB have none, so their encoded state is only a reference to the state object.
  */
-final class SimulatedLogs implements LogKeeping {
+final class SimulatedLogs implements ConsensusProtocol {
     private final LogProtocol protocol;
     private final List<LogState> saved = new ArrayList<>();
 
@@ -76,7 +76,7 @@ final class SimulatedLogs implements LogKeeping {
     }
 
     static boolean hasCodec(Message message) {
-        return !(message instanceof Consensus said)
+        return !(message instanceof ConsensusMessage said)
                 || said.message() instanceof PaxosMessage
                 || said.message() instanceof MemberMessage;
     }

@@ -6,13 +6,13 @@ import coterie.storage.Mailbox;
 /** A shard's mailbox in virtual time. It runs tasks one at a time, unless its process has died. */
 final class SimulatedMailbox implements Mailbox {
 
-    private final Schedule schedule;
-    private final NodeProcess process;
+    private final TracedScheduler schedule;
+    private final SimulatedProcess process;
     private final String name;
     private long busyUntilNanos;
     private long stalledUntilNanos;
 
-    SimulatedMailbox(Schedule schedule, NodeProcess process, String name) {
+    SimulatedMailbox(TracedScheduler schedule, SimulatedProcess process, String name) {
         this.schedule = schedule;
         this.process = process;
         this.name = name;

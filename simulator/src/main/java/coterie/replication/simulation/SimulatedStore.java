@@ -6,8 +6,8 @@ import java.util.SplittableRandom;
 /** A process's {@link StateStore} on a {@link StateDisk}. Each save takes virtual time. */
 final class SimulatedStore implements StateStore {
 
-    private final Cluster cluster;
-    private final NodeProcess process;
+    private final SimulatedCluster cluster;
+    private final SimulatedProcess process;
     private final StateDisk disk;
     private final SimulatedMailbox mailbox;
     private final SplittableRandom random;
@@ -17,8 +17,8 @@ final class SimulatedStore implements StateStore {
      * @param what it saves, for the trace
      */
     SimulatedStore(
-            Cluster cluster,
-            NodeProcess process,
+            SimulatedCluster cluster,
+            SimulatedProcess process,
             StateDisk disk,
             SimulatedMailbox mailbox,
             SplittableRandom random,

@@ -33,27 +33,28 @@ public final class Simulation {
 
     private static final long TURN_NANOS = 100 * Scenario.MILLIS;
 
-    private final Trace trace;
-    private final Schedule schedule;
-    private final Cluster cluster;
+    private final TraceHash trace;
+    private final TracedScheduler schedule;
+    private final SimulatedCluster cluster;
     private final Nemesis nemesis;
-    private final Operator operator;
+    private final SimulatedOperator operator;
     private final SplittableRandom directing;
-    private final Healing healing;
-    private final List<Client> clients = new ArrayList<>();
+    private final HealingPhase healing;
+    private final List<SimulatedClient> clients = new ArrayList<>();
 
-    private Simulation(Scenario scenario, Witness witness) {
+    private Simulation(Scenario scenario, TraceListener witness) {
         SplittableRandom random = new SplittableRandom(scenario.seed() ^ 0x5117_C0DEL);
-        this.trace = new Trace(witness);
-        this.schedule = new Schedule(trace);
-        this.cluster = new Cluster(scenario, schedule, random.split(), Narrator.SILENT);
+        this.trace = new TraceHash(witness);
+        this.schedule = new TracedScheduler(trace);
+        this.cluster =
+                new SimulatedCluster(scenario, schedule, random.split(), NodeObserver.SILENT);
         this.nemesis = new Nemesis(cluster, random.split());
-        this.healing = new Healing(cluster, random.split());
+        this.healing = new HealingPhase(cluster, random.split());
         for (int i = 0; i < scenario.clients(); i++) {
             int requests = scenario.requests() / scenario.clients();
-            clients.add(new Client(cluster, random.split(), "c" + i, requests));
+            clients.add(new SimulatedClient(cluster, random.split(), "c" + i, requests));
         }
-        this.operator = new Operator(cluster, random.split());
+        this.operator = new SimulatedOperator(cluster, random.split());
         cluster.changesWhile(() -> !operator.isDone());
         this.directing = random.split();
     }
@@ -80,7 +81,7 @@ public final class Simulation {
             int failed,
             List<Violation> violations,
             Map<Event, Integer> marks,
-            Set<Mishap> mishaps,
+            Set<CoverageEvent> mishaps,
             Membership membership) {
 
         /** Whether the run broke this rule. */
@@ -100,27 +101,28 @@ public final class Simulation {
     }
 
     /** Runs the scenario and tells of everything that happens. */
-    public static Result run(Scenario scenario, Witness witness) {
+    public static Result run(Scenario scenario, TraceListener witness) {
         return new Simulation(scenario, witness).run(_ -> {}, true);
     }
 
     /** Runs the scenario, in which happens what the plot has its director do. */
-    static Result run(Scenario scenario, Witness witness, Consumer<Director> plot) {
+    static Result run(Scenario scenario, TraceListener witness, Consumer<RingChangeScript> plot) {
         return new Simulation(scenario, witness).run(plot, true);
     }
 
     /** The same until the trouble ends, for a plot that judges the healing by itself. */
-    static Result runUntilHealing(Scenario scenario, Witness witness, Consumer<Director> plot) {
+    static Result runUntilHealing(
+            Scenario scenario, TraceListener witness, Consumer<RingChangeScript> plot) {
         return new Simulation(scenario, witness).run(plot, false);
     }
 
-    private Result run(Consumer<Director> plot, boolean awaitsHealing) {
+    private Result run(Consumer<RingChangeScript> plot, boolean awaitsHealing) {
         cluster.machines().forEach(Machine::start);
         runWhile(() -> schedule.now() < READY_NANOS && !isVerified());
-        clients.forEach(Client::start);
+        clients.forEach(SimulatedClient::start);
         nemesis.start();
         operator.start();
-        Director director = new Director(cluster, operator, directing);
+        RingChangeScript director = new RingChangeScript(cluster, operator, directing);
         cluster.plottedWhile(director::isBusy);
         plot.accept(director);
         int changes = Math.max(1, changes());

@@ -32,6 +32,6 @@ record Write(
 
     @Override
     public String toString() {
-        return "#" + index + " " + Values.name(value) + " (" + dot + ")";
+        return "#" + index + " " + NamedValues.name(value) + " (" + dot + ")";
     }
 }

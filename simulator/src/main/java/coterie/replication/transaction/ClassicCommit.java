@@ -1,6 +1,6 @@
 package coterie.replication.transaction;
 
-import coterie.replication.transaction.CommitPlay.Fate;
+import coterie.replication.transaction.CommitDemo.PartOutcome;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -27,28 +27,28 @@ final class ClassicCommit {
         ABORTED
     }
 
-    private final CommitPlay play;
+    private final CommitDemo play;
     private final boolean hasThreePhases;
     private final Map<String, Stage> stages = new TreeMap<>();
     private final Queue<Runnable> network = new ArrayDeque<>();
     private int acknowledged;
 
-    ClassicCommit(CommitPlay play, boolean hasThreePhases) {
+    ClassicCommit(CommitDemo play, boolean hasThreePhases) {
         this.play = play;
         this.hasThreePhases = hasThreePhases;
     }
 
     /** How the nodes stand in the end; a dead one counts if it had decided. */
-    List<Fate> run() {
-        CommitPlay.NODES.forEach(node -> stages.put(node, Stage.IDLE));
+    List<PartOutcome> run() {
+        CommitDemo.NODES.forEach(node -> stages.put(node, Stage.IDLE));
         lead(Stage.PREPARED, "locks its key, and asks the others to prepare");
         while (!network.isEmpty()) {
             network.remove().run();
         }
-        List<Fate> fates = new ArrayList<>();
-        for (String node : CommitPlay.NODES) {
+        List<PartOutcome> fates = new ArrayList<>();
+        for (String node : CommitDemo.NODES) {
             if (stages.get(node) == Stage.COMMITTED) {
-                fates.add(Fate.COMMITTED);
+                fates.add(PartOutcome.COMMITTED);
             } else if (play.isAlive(node)) {
                 fates.add(timeOut(node));
             }
@@ -69,7 +69,7 @@ final class ClassicCommit {
         acknowledged = 1;
         stages.put(COORDINATOR, stage);
         play.tell(COORDINATOR, words);
-        for (String node : CommitPlay.NODES.subList(1, CommitPlay.NODES.size())) {
+        for (String node : CommitDemo.NODES.subList(1, CommitDemo.NODES.size())) {
             send(
                     COORDINATOR,
                     node,
@@ -93,7 +93,7 @@ final class ClassicCommit {
     }
 
     private void acknowledge(Stage stage) {
-        if (++acknowledged < CommitPlay.NODES.size() || stage == Stage.COMMITTED) {
+        if (++acknowledged < CommitDemo.NODES.size() || stage == Stage.COMMITTED) {
             return;
         }
         if (stage == Stage.PRE_COMMITTED) {
@@ -106,7 +106,7 @@ final class ClassicCommit {
         play.votesAreIn();
     }
 
-    private Fate timeOut(String node) {
+    private PartOutcome timeOut(String node) {
         Set<Stage> known = EnumSet.noneOf(Stage.class);
         stages.forEach((other, stage) -> {
             if (play.reaches(node, other)) {
@@ -114,30 +114,33 @@ final class ClassicCommit {
             }
         });
         if (known.contains(Stage.COMMITTED)) {
-            return decide(node, Fate.COMMITTED, "another has committed");
+            return decide(node, PartOutcome.COMMITTED, "another has committed");
         }
         if (known.contains(Stage.ABORTED)) {
-            return decide(node, Fate.ABORTED, "another has aborted");
+            return decide(node, PartOutcome.ABORTED, "another has aborted");
         }
         if (known.contains(Stage.PRE_COMMITTED)) {
-            return decide(node, Fate.COMMITTED, "a pre-commit shows that all voted yes");
+            return decide(node, PartOutcome.COMMITTED, "a pre-commit shows that all voted yes");
         }
         if (known.contains(Stage.IDLE) || node.equals(COORDINATOR)) {
-            return decide(node, Fate.ABORTED, "a vote is missing");
+            return decide(node, PartOutcome.ABORTED, "a vote is missing");
         }
         if (hasThreePhases) {
-            return decide(node, Fate.ABORTED, "nobody in reach has pre-committed");
+            return decide(node, PartOutcome.ABORTED, "nobody in reach has pre-committed");
         }
         play.tell(
                 node,
                 "times out and has to wait: all in reach voted yes, and n1 may have decided either way");
-        return Fate.BLOCKED;
+        return PartOutcome.BLOCKED;
     }
 
-    private Fate decide(String node, Fate fate, String why) {
-        stages.put(node, fate == Fate.COMMITTED ? Stage.COMMITTED : Stage.ABORTED);
+    private PartOutcome decide(String node, PartOutcome fate, String why) {
+        stages.put(node, fate == PartOutcome.COMMITTED ? Stage.COMMITTED : Stage.ABORTED);
         play.tell(
-                node, "times out and " + (fate == Fate.COMMITTED ? "commits: " : "aborts: ") + why);
+                node,
+                "times out and "
+                        + (fate == PartOutcome.COMMITTED ? "commits: " : "aborts: ")
+                        + why);
         return fate;
     }
 }

@@ -2,7 +2,7 @@ package coterie.replication.transaction;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import coterie.replication.Troupe;
+import coterie.replication.ScriptedCluster;
 import coterie.replication.agreed.Command;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
@@ -11,11 +11,11 @@ import coterie.replication.api.TransactionRequest;
 import coterie.replication.api.TransactionRequest.Part;
 import coterie.replication.message.Message;
 import coterie.replication.message.RegisterRequest;
+import coterie.replication.register.AcceptorRequest;
 import coterie.replication.register.Condition;
 import coterie.replication.register.Intent;
-import coterie.replication.register.Question;
-import coterie.replication.register.State;
-import coterie.replication.transaction.CommitPlay.Fate;
+import coterie.replication.register.RegisterState;
+import coterie.replication.transaction.CommitDemo.PartOutcome;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.simulator.VirtualTime;
@@ -38,25 +38,26 @@ final class ReplicatedCommit {
     private static final String ID = "t1";
     private static final long TIMEOUT_MILLIS = 10_000;
 
-    private final CommitPlay play;
-    private final Troupe troupe = new Troupe(CommitPlay.NODES.size(), 4);
+    private final CommitDemo play;
+    private final ScriptedCluster troupe = new ScriptedCluster(CommitDemo.NODES.size(), 4);
     private final Map<Key, String> told = new HashMap<>();
     private final Set<Key> held = new HashSet<>();
     private boolean isParted;
 
-    ReplicatedCommit(CommitPlay play) {
+    ReplicatedCommit(CommitDemo play) {
         this.play = play;
     }
 
     /** How the keys stand for a client of n2 that needs them next; and what n1 has told its own. */
-    List<Fate> run() {
-        for (String node : CommitPlay.NODES) {
+    List<PartOutcome> run() {
+        for (String node : CommitDemo.NODES) {
             troupe.node(node)
-                    .findDisk(disk -> troupe.agree(new Command.SetDisk(Troupe.id(node), disk)));
+                    .findDisk(disk ->
+                            troupe.agree(new Command.SetDisk(ScriptedCluster.id(node), disk)));
         }
         troupe.pass(100);
         troupe.onArrival(this::arrives);
-        List<Fate> fates = new ArrayList<>();
+        List<PartOutcome> fates = new ArrayList<>();
         play.tell("n1", "is asked to write the keys a, b and c");
         transact(
                 "n1",
@@ -69,7 +70,7 @@ final class ReplicatedCommit {
                                     ? "answers 200"
                                     : "answers 503: send it again, to any node");
                     if (isCommitted) {
-                        fates.add(Fate.COMMITTED);
+                        fates.add(PartOutcome.COMMITTED);
                     }
                 });
         pass(100);
@@ -81,11 +82,11 @@ final class ReplicatedCommit {
                 isCommitted -> {
                     play.tell("n2", isCommitted ? "gets them" : "does not get them");
                     if (!isCommitted) {
-                        fates.add(Fate.BLOCKED);
+                        fates.add(PartOutcome.BLOCKED);
                     }
                 });
         pass(TIMEOUT_MILLIS);
-        for (Key key : Workload.KEYS) {
+        for (Key key : TransactionWorkload.KEYS) {
             troupe.node("n2")
                     .strong(
                             new StrongRequest(key, null, null, TIMEOUT_MILLIS * VirtualTime.MILLI),
@@ -95,18 +96,18 @@ final class ReplicatedCommit {
         return fates;
     }
 
-    private static Fate fateOf(StrongOutcome read) {
+    private static PartOutcome fateOf(StrongOutcome read) {
         return switch (read) {
-            case StrongOutcome.Found _ -> Fate.COMMITTED;
-            case StrongOutcome.Absent _ -> Fate.ABORTED;
-            default -> Fate.BLOCKED;
+            case StrongOutcome.Found _ -> PartOutcome.COMMITTED;
+            case StrongOutcome.Absent _ -> PartOutcome.ABORTED;
+            default -> PartOutcome.BLOCKED;
         };
     }
 
     private void transact(
             String node, String id, @Nullable Content value, Consumer<Boolean> committed) {
         List<Part> parts =
-                Workload.KEYS.stream()
+                TransactionWorkload.KEYS.stream()
                         .map(key -> new Part(key, Condition.Always.ALWAYS, value))
                         .toList();
         troupe.node(node)
@@ -135,12 +136,12 @@ final class ReplicatedCommit {
             return false;
         }
         if (message instanceof RegisterRequest.Ask ask
-                && ask.request() instanceof Question.Accept accept) {
+                && ask.request() instanceof AcceptorRequest.Accept accept) {
             String words = words(ask.key(), accept.state());
             if (words != null && !words.equals(told.put(ask.key(), words))) {
                 play.tell("a majority stores", words);
             }
-            if (held.size() == Workload.KEYS.size()) {
+            if (held.size() == TransactionWorkload.KEYS.size()) {
                 play.votesAreIn();
             }
         }
@@ -148,7 +149,7 @@ final class ReplicatedCommit {
     }
 
     /** Null for what is not about the first transaction. */
-    private @Nullable String words(Key key, State state) {
+    private @Nullable String words(Key key, RegisterState state) {
         Content content = state.content();
         if (key.equals(Transactions.recordOf(ID)) && content != null) {
             TransactionRecord record = TransactionRecord.decode(content);

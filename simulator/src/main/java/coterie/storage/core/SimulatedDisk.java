@@ -12,7 +12,7 @@ import coterie.storage.core.SimulatedSpace.FullException;
 import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.log.WrittenEntry;
 import coterie.storage.table.Row;
-import coterie.storage.table.Table;
+import coterie.storage.table.ShardTable;
 import coterie.storage.version.Siblings;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -42,12 +42,12 @@ import org.jspecify.annotations.Nullable;
 public final class SimulatedDisk {
 
     @SuppressWarnings("ArrayRecordComponent") // compared by nobody
-    private record Before(Table table, byte[] key, byte @Nullable [] row) {}
+    private record Before(ShardTable table, byte[] key, byte @Nullable [] row) {}
 
-    private record Place(Table table, ByteBuffer key) {}
+    private record Place(ShardTable table, ByteBuffer key) {}
 
-    private final Map<Table, NavigableMap<byte[], byte[]>> tables = empty();
-    private final Map<Table, NavigableMap<byte[], byte[]>> durable = empty();
+    private final Map<ShardTable, NavigableMap<byte[], byte[]>> tables = empty();
+    private final Map<ShardTable, NavigableMap<byte[], byte[]>> durable = empty();
     private final NavigableMap<byte[], byte[]> undamaged = new TreeMap<>(Arrays::compareUnsigned);
 
     /**
@@ -68,9 +68,9 @@ public final class SimulatedDisk {
     private boolean failsCursors;
     private boolean keepsBirth;
 
-    private static Map<Table, NavigableMap<byte[], byte[]>> empty() {
-        Map<Table, NavigableMap<byte[], byte[]>> all = new EnumMap<>(Table.class);
-        for (Table table : Table.values()) {
+    private static Map<ShardTable, NavigableMap<byte[], byte[]>> empty() {
+        Map<ShardTable, NavigableMap<byte[], byte[]>> all = new EnumMap<>(ShardTable.class);
+        for (ShardTable table : ShardTable.values()) {
             all.put(table, new TreeMap<>(Arrays::compareUnsigned));
         }
         return all;
@@ -127,11 +127,11 @@ public final class SimulatedDisk {
     // What a start finds
 
     /** The rows of a table that a start finds, in order. */
-    public NavigableMap<byte[], byte[]> found(Table table) {
+    public NavigableMap<byte[], byte[]> found(ShardTable table) {
         return Collections.unmodifiableNavigableMap(durable(table));
     }
 
-    private NavigableMap<byte[], byte[]> durable(Table table) {
+    private NavigableMap<byte[], byte[]> durable(ShardTable table) {
         return Objects.requireNonNull(durable.get(table));
     }
 
@@ -142,8 +142,8 @@ public final class SimulatedDisk {
 
     /** Throws if an engine that was opened just now holds anything else. */
     void checkRecovered() {
-        for (Table table : Table.values()) {
-            boolean isOfShard = table == Table.SHARD || table == Table.TREES;
+        for (ShardTable table : ShardTable.values()) {
+            boolean isOfShard = table == ShardTable.SHARD || table == ShardTable.TREES;
             if (!isOfShard && !equal(table(table), durable(table))) {
                 throw new IllegalStateException("a start did not find what was synced: " + table);
             }
@@ -169,12 +169,12 @@ public final class SimulatedDisk {
      * Damages a row, unless it is not there, or is read from somewhere else: the log may still have
      * to go into the tables. Returns whether it has.
      */
-    public boolean corrupt(Table table, byte[] key) {
+    public boolean corrupt(ShardTable table, byte[] key) {
         byte[] row = durable(table).get(key);
         if (row == null || !isReadFromTable(table, key) || undamaged.containsKey(key)) {
             return false;
         }
-        if (table == Table.RECORDS) {
+        if (table == ShardTable.RECORDS) {
             undamaged.put(key, row);
         }
         byte[] damaged = row.clone();
@@ -184,21 +184,21 @@ public final class SimulatedDisk {
         return true;
     }
 
-    /** Damages the record of a key, see {@link #corrupt(Table, byte[])}. */
+    /** Damages the record of a key, see {@link #corrupt(ShardTable, byte[])}. */
     public boolean corrupt(PartitionId partition, Key key) {
-        return corrupt(Table.RECORDS, KeyCodec.recordKey(partition, key));
+        return corrupt(ShardTable.RECORDS, KeyCodec.recordKey(partition, key));
     }
 
-    /** Damages the hint for a node under a key, see {@link #corrupt(Table, byte[])}. */
+    /** Damages the hint for a node under a key, see {@link #corrupt(ShardTable, byte[])}. */
     public boolean corruptHint(NodeId target, Key key) {
         Output out = new Output(KeyCodec.MAX_HINT_BYTES);
         KeyCodec.encodeHintKey(out, target, key);
-        return corrupt(Table.HINTS, out.toBytes());
+        return corrupt(ShardTable.HINTS, out.toBytes());
     }
 
-    private boolean isReadFromTable(Table table, byte[] key) {
+    private boolean isReadFromTable(ShardTable table, byte[] key) {
         // Between the pieces of a drain the log still holds what the tables have taken.
-        return !table(Table.SHARD).containsKey(Tables.UNFINISHED_KEY)
+        return !table(ShardTable.SHARD).containsKey(Tables.UNFINISHED_KEY)
                 && Arrays.equals(durable(table).get(key), table(table).get(key))
                 && !rewritten.contains(new Place(table, ByteBuffer.wrap(key)));
     }
@@ -210,13 +210,13 @@ public final class SimulatedDisk {
         KeyCodec.encodeListingKey(out, partition, key.bucket(), key.bytes());
         byte[] listingKey = out.toBytes();
         boolean had =
-                durable(Table.RECORDS).containsKey(recordKey)
-                        && isReadFromTable(Table.RECORDS, recordKey);
+                durable(ShardTable.RECORDS).containsKey(recordKey)
+                        && isReadFromTable(ShardTable.RECORDS, recordKey);
         if (had) {
             undamaged.remove(recordKey);
-            for (Map<Table, NavigableMap<byte[], byte[]>> all : List.of(tables, durable)) {
-                Objects.requireNonNull(all.get(Table.RECORDS)).remove(recordKey);
-                Objects.requireNonNull(all.get(Table.LISTING)).remove(listingKey);
+            for (Map<ShardTable, NavigableMap<byte[], byte[]>> all : List.of(tables, durable)) {
+                Objects.requireNonNull(all.get(ShardTable.RECORDS)).remove(recordKey);
+                Objects.requireNonNull(all.get(ShardTable.LISTING)).remove(listingKey);
             }
         }
         return had;
@@ -236,20 +236,20 @@ public final class SimulatedDisk {
         failsCursors = true;
     }
 
-    NavigableMap<byte[], byte[]> readable(Table table) {
+    NavigableMap<byte[], byte[]> readable(ShardTable table) {
         if (failsCursors) {
             throw new IllegalStateException("the disk cannot be read");
         }
         return table(table);
     }
 
-    NavigableMap<byte[], byte[]> table(Table table) {
+    NavigableMap<byte[], byte[]> table(ShardTable table) {
         return Objects.requireNonNull(tables.get(table));
     }
 
-    byte @Nullable [] stored(Table table, byte[] key, Reader reader) {
+    byte @Nullable [] stored(ShardTable table, byte[] key, Reader reader) {
         byte[] sound =
-                keepsBirth && table == Table.RECORDS && reader == Reader.WRITER
+                keepsBirth && table == ShardTable.RECORDS && reader == Reader.WRITER
                         ? undamaged.get(key)
                         : null;
         return sound == null ? table(table).get(key) : asEmpty(sound);
@@ -295,7 +295,7 @@ public final class SimulatedDisk {
         endBytes = Math.max(endBytes, after);
     }
 
-    void store(Table table, byte @Nullable [] key, byte @Nullable [] value) {
+    void store(ShardTable table, byte @Nullable [] key, byte @Nullable [] value) {
         if (key == null) {
             table(table).clear();
         } else if (value == null) {
@@ -307,7 +307,7 @@ public final class SimulatedDisk {
 
     /** A transaction is stored: what it says of the shard counts unless the log says more. */
     void committed() throws IOException {
-        byte[] row = table(Table.SHARD).firstEntry().getValue();
+        byte[] row = table(ShardTable.SHARD).firstEntry().getValue();
         try {
             ShardState stored = ShardState.decode(ByteBuffer.wrap(row));
             if (state == null || stored.commits() >= state.commits()) {
@@ -349,8 +349,8 @@ public final class SimulatedDisk {
         }
     }
 
-    private void put(Table table, byte[] key, byte @Nullable [] row) {
-        if (table == Table.RECORDS) {
+    private void put(ShardTable table, byte[] key, byte @Nullable [] row) {
+        if (table == ShardTable.RECORDS) {
             undamaged.remove(key);
         }
         Place place = new Place(table, ByteBuffer.wrap(key));

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Runs the production storage engine in virtual time on a {@link SimulatedDisk} instead of LMDB. A
  * sync takes time, and a crash can occur before, during or after it.
  */
-public final class SimulatedShard implements Host {
+public final class SimulatedShard implements EngineRuntime {
 
     /** Runs a task after a delay in virtual time. */
     @FunctionalInterface
@@ -133,7 +133,7 @@ public final class SimulatedShard implements Host {
     /**
      * No disk here fails permanently, so that whatever stops a shard is a mistake in the engine.
      */
-    private static void guarded(Host.Work work) {
+    private static void guarded(EngineRuntime.Work work) {
         try {
             work.run();
         } catch (IOException e) {

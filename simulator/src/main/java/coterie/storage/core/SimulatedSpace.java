@@ -3,7 +3,7 @@ package coterie.storage.core;
 import java.io.IOException;
 
 /** The free space of a simulated disk: plenty, only the reserve, or none. */
-final class SimulatedSpace implements Space {
+final class SimulatedSpace implements DiskSpace {
 
     private static final long PLENTY_BYTES = 1L << 40;
 

@@ -2,7 +2,7 @@ package coterie.storage.core;
 
 import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.core.SortedTables.Transaction;
-import coterie.storage.table.Table;
+import coterie.storage.table.ShardTable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -38,13 +38,13 @@ final class SimulatedTables implements SortedTables {
             public void close() {}
 
             @Override
-            public @Nullable ByteBuffer get(Table table, byte[] key) {
+            public @Nullable ByteBuffer get(ShardTable table, byte[] key) {
                 byte[] row = disk.stored(table, key, reader);
                 return row == null ? null : ByteBuffer.wrap(row);
             }
 
             @Override
-            public Cursor cursor(Table table) {
+            public Cursor cursor(ShardTable table) {
                 return new Place(disk.readable(table));
             }
         };
@@ -88,7 +88,7 @@ final class SimulatedTables implements SortedTables {
     }
 
     @SuppressWarnings("ArrayRecordComponent") // compared by nobody
-    private record Row(Table table, byte @Nullable [] key, byte @Nullable [] value) {}
+    private record Row(ShardTable table, byte @Nullable [] key, byte @Nullable [] value) {}
 
     @Override
     public void commit(Consumer<Transaction> changes) throws IOException {
@@ -96,7 +96,8 @@ final class SimulatedTables implements SortedTables {
         changes.accept(
                 new Transaction() {
                     @Override
-                    public void put(Table table, byte[] key, byte[] bytes, int from, int length) {
+                    public void put(
+                            ShardTable table, byte[] key, byte[] bytes, int from, int length) {
                         rows.add(
                                 new Row(
                                         table,
@@ -105,12 +106,12 @@ final class SimulatedTables implements SortedTables {
                     }
 
                     @Override
-                    public void remove(Table table, byte[] key) {
+                    public void remove(ShardTable table, byte[] key) {
                         rows.add(new Row(table, key, null));
                     }
 
                     @Override
-                    public void clear(Table table) {
+                    public void clear(ShardTable table) {
                         rows.add(new Row(table, null, null));
                     }
                 });
@@ -118,7 +119,7 @@ final class SimulatedTables implements SortedTables {
         long written = 0;
         for (Row row : rows) {
             growth += growthOf(row);
-            written += Drain.PAGE_BYTES + (row.value() == null ? 0 : row.value().length);
+            written += Flusher.PAGE_BYTES + (row.value() == null ? 0 : row.value().length);
         }
         disk.admit(written);
         disk.makeRoom(growth, maxBytes);
@@ -137,8 +138,9 @@ final class SimulatedTables implements SortedTables {
     }
 
     @Override
-    public Fill fill(Reader reader) {
-        return new Fill(disk.table(Table.RECORDS).size(), disk.usedBytes(), disk.endBytes());
+    public TableUsage fill(Reader reader) {
+        return new TableUsage(
+                disk.table(ShardTable.RECORDS).size(), disk.usedBytes(), disk.endBytes());
     }
 
     @Override

@@ -7,7 +7,7 @@ import coterie.consensus.Entry;
 import coterie.consensus.member.DurableState;
 import coterie.consensus.member.LogEvent;
 import coterie.consensus.member.LogNode;
-import coterie.consensus.paxos.Recovery;
+import coterie.consensus.paxos.ForcedRecovery;
 import coterie.ring.NodeId;
 import coterie.simulator.VirtualTime;
 import java.util.ArrayList;
@@ -22,15 +22,15 @@ import org.junit.jupiter.api.Test;
 class RecoveredClusterTest {
 
     private final VirtualTime time = new VirtualTime();
-    private final Judge judge = new Judge(time::nanos);
-    private final Cluster cluster =
-            new Cluster(
+    private final ConsensusChecker judge = new ConsensusChecker(time::nanos);
+    private final ConsensusCluster cluster =
+            new ConsensusCluster(
                     LogProtocol.PAXOS,
                     time,
                     5,
                     0,
-                    Scenario.SETTINGS,
-                    Fault.NONE,
+                    ConsensusScenario.SETTINGS,
+                    ConsensusFault.NONE,
                     new SplittableRandom(1),
                     judge);
 
@@ -42,47 +42,47 @@ class RecoveredClusterTest {
         cluster.host(number)
                 .propose(
                         node -> new Entry.Command(node.nextId(), Bytes.ofText(command)),
-                        2_000 * Scenario.MILLIS);
+                        2_000 * ConsensusScenario.MILLIS);
         pass(2_000);
     }
 
-    private void recover(Host... survivors) {
+    private void recover(ConsensusHost... survivors) {
         SortedMap<NodeId, DurableState> disks = new TreeMap<>();
         List<NodeId> voters = new ArrayList<>();
-        for (Host host : survivors) {
+        for (ConsensusHost host : survivors) {
             host.crash();
             disks.put(host.self(), Objects.requireNonNull(host.disk()));
             voters.add(host.self());
         }
-        Recovery.recover(disks, voters, List.of(), new SplittableRandom(2))
+        ForcedRecovery.recover(disks, voters, List.of(), new SplittableRandom(2))
                 .forEach((node, state) -> cluster.host(node).replaceDisk(state));
-        for (Host host : survivors) {
+        for (ConsensusHost host : survivors) {
             host.start();
         }
     }
 
     @Test
     void survivorsGoOnAndTheDeadFollowThemWhenTheyComeBack() {
-        cluster.network(0, Scenario.MILLIS, 2 * Scenario.MILLIS);
-        cluster.hosts().forEach(Host::start);
+        cluster.network(0, ConsensusScenario.MILLIS, 2 * ConsensusScenario.MILLIS);
+        cluster.hosts().forEach(ConsensusHost::start);
         pass(4_000);
         propose(1, "before");
-        List<Host> dead = cluster.hosts().subList(2, 5);
-        dead.forEach(Host::crash);
+        List<ConsensusHost> dead = cluster.hosts().subList(2, 5);
+        dead.forEach(ConsensusHost::crash);
         propose(1, "too-few");
         assertThat(cluster.host(1).ledger().lines()).isEqualTo("2 before\n");
 
         recover(cluster.host(1), cluster.host(2));
         pass(4_000);
         propose(2, "after");
-        dead.forEach(Host::start);
+        dead.forEach(ConsensusHost::start);
         pass(6_000);
         propose(5, "together");
         pass(4_000);
 
         String lines = cluster.host(1).ledger().lines();
         assertThat(lines).startsWith("2 before\n").contains("after").endsWith("together\n");
-        for (Host host : cluster.hosts()) {
+        for (ConsensusHost host : cluster.hosts()) {
             LogNode node = Objects.requireNonNull(host.node());
             assertThat(host.ledger().lines()).isEqualTo(lines);
             assertThat(node.generation().number()).isEqualTo(2);

@@ -18,8 +18,8 @@ class SmallProtocolsTest {
         return LongStream.rangeClosed(1, SEEDS);
     }
 
-    private static int valuesLearned(long seed, Fault fault) {
-        Stage stage = new Stage(seed, .15, 1, 60);
+    private static int valuesLearned(long seed, ConsensusFault fault) {
+        ProcessSimulation stage = new ProcessSimulation(seed, .15, 1, 60);
         BasicPaxos paxos = new BasicPaxos(stage, 200, fault);
         for (String value : List.of("x", "y", "z")) {
             paxos.propose(value);
@@ -32,20 +32,21 @@ class SmallProtocolsTest {
 
     @Test
     void basicPaxosChoosesExactlyOneValueAndNeedsBothOfItsRulesForThat() {
-        assertThat(seeds().filter(seed -> valuesLearned(seed, Fault.NONE) != 1)).isEmpty();
-        for (Fault fault : List.of(Fault.IGNORES_ACCEPTED, Fault.ACCEPTS_BELOW_PROMISE)) {
+        assertThat(seeds().filter(seed -> valuesLearned(seed, ConsensusFault.NONE) != 1)).isEmpty();
+        for (ConsensusFault fault :
+                List.of(ConsensusFault.IGNORES_ACCEPTED, ConsensusFault.ACCEPTS_BELOW_PROMISE)) {
             assertThat(seeds().anyMatch(seed -> valuesLearned(seed, fault) > 1))
                     .as("%s", fault)
                     .isTrue();
         }
     }
 
-    private static Leases troubled(long seed, boolean isFenced) {
-        Stage stage = new Stage(seed, .1, 1, 100);
-        return new Leases(stage, isFenced)
+    private static LeaseSimulation troubled(long seed, boolean isFenced) {
+        ProcessSimulation stage = new ProcessSimulation(seed, .1, 1, 100);
+        return new LeaseSimulation(stage, isFenced)
                 .run(
                         stage.random().nextDouble(.5, 1.5),
-                        stage.random().nextLong(2 * Leases.TTL_MILLIS));
+                        stage.random().nextLong(2 * LeaseSimulation.TTL_MILLIS));
     }
 
     @Test
@@ -56,7 +57,9 @@ class SmallProtocolsTest {
         assertThat(seeds().anyMatch(seed -> !troubled(seed, false).isInOrder())).isTrue();
         assertThat(seeds().limit(1_000))
                 .allMatch(seed ->
-                        new Leases(new Stage(seed, .1, 1, 100), false).run(1, 0).isInOrder());
+                        new LeaseSimulation(new ProcessSimulation(seed, .1, 1, 100), false)
+                                .run(1, 0)
+                                .isInOrder());
     }
 
     private static double mean(

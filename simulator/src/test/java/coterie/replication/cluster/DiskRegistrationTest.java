@@ -3,15 +3,15 @@ package coterie.replication.cluster;
 import static coterie.replication.cluster.Rehearsal.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.agreed.Command;
-import coterie.replication.agreed.Disk;
+import coterie.replication.agreed.RegisteredDisk;
 import coterie.ring.Epoch;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;
+import coterie.ring.PendingRingChange;
+import coterie.ring.PendingRingChange.Step;
 import coterie.ring.RingChange;
-import coterie.ring.Undertaking;
-import coterie.ring.Undertaking.Step;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -29,8 +29,8 @@ class DiskRegistrationTest {
         return rehearsal;
     }
 
-    private static AgreedState state(Rehearsal rehearsal, NodeId node) {
-        AgreedState state = rehearsal.life(node).metadataLog.state();
+    private static ClusterMetadata state(Rehearsal rehearsal, NodeId node) {
+        ClusterMetadata state = rehearsal.life(node).metadataLog.state();
         assertThat(state).isNotNull();
         return state;
     }
@@ -46,7 +46,7 @@ class DiskRegistrationTest {
         rehearsal.run(30 * SECOND);
 
         assertThat(state(rehearsal, N1).strong().disks())
-                .containsExactly(Map.entry(N2, new Disk(5, null)));
+                .containsExactly(Map.entry(N2, new RegisteredDisk(5, null)));
         assertThat(isRegistered(rehearsal, N2)).isFalse();
     }
 
@@ -64,7 +64,7 @@ class DiskRegistrationTest {
         rehearsal.run(SECOND);
         assertThat(isRegistered(rehearsal, N2)).isTrue();
         assertThat(state(rehearsal, N1).strong().disks())
-                .containsEntry(N2, new Disk(6, new Epoch(2)));
+                .containsEntry(N2, new RegisteredDisk(6, new Epoch(2)));
         assertThat(state(rehearsal, N1).membership().epoch()).isEqualTo(new Epoch(2));
 
         rehearsal.crash(N2);
@@ -118,7 +118,7 @@ class DiskRegistrationTest {
 
         assertThat(isRegistered(rehearsal, N2)).isTrue();
         assertThat(state(rehearsal, N1).strong().disks())
-                .containsEntry(N2, new Disk(6, new Epoch(3)));
+                .containsEntry(N2, new RegisteredDisk(6, new Epoch(3)));
     }
 
     @Test
@@ -151,7 +151,7 @@ class DiskRegistrationTest {
         Membership after = state(rehearsal, N1).membership();
         assertThat(after.epoch()).isEqualTo(before.epoch().next());
         assertThat(after.undertaking()).isEqualTo(before.undertaking());
-        assertThat(after.undertaking()).extracting(Undertaking::step).isEqualTo(step);
+        assertThat(after.undertaking()).extracting(PendingRingChange::step).isEqualTo(step);
     }
 
     @Test

@@ -1,9 +1,9 @@
 package coterie.replication.cluster;
 
 import coterie.consensus.LogState;
-import coterie.replication.agreed.AgreedCodec;
-import coterie.replication.agreed.AgreedState;
-import coterie.replication.message.Consensus;
+import coterie.replication.agreed.ClusterMetadata;
+import coterie.replication.agreed.MetadataCodec;
+import coterie.replication.message.ConsensusMessage;
 import coterie.replication.message.Message;
 import coterie.replication.paxos.DurableStateCodec;
 import coterie.replication.paxos.PaxosLog;
@@ -40,7 +40,7 @@ final class Quartet {
     private final SortedMap<Integer, byte[]> states = new TreeMap<>();
     private final SortedMap<NodeId, Integer> reached = new TreeMap<>();
     private final List<NodeId> nodes = new ArrayList<>();
-    private final AgreedState initial;
+    private final ClusterMetadata initial;
     private final int voters;
     boolean disksStandStill;
     final List<String> saidUnsaved = new ArrayList<>();
@@ -63,7 +63,7 @@ final class Quartet {
             nodes.add(new NodeId("n" + i));
         }
         this.initial =
-                AgreedState.initial(Ring.initial(nodes.stream().map(Member::of).toList(), 8));
+                ClusterMetadata.initial(Ring.initial(nodes.stream().map(Member::of).toList(), 8));
         nodes.forEach(this::start);
     }
 
@@ -72,15 +72,15 @@ final class Quartet {
     }
 
     /** One life of a node. */
-    final class Life implements AgreementListener {
+    final class Life implements MetadataLogListener {
         private final NodeId self;
         final FakeEnvironment environment = new FakeEnvironment(time, random.split(), this::send);
-        final Agreement metadataLog;
+        final MetadataLog metadataLog;
         private @Nullable Runnable unfinished;
 
         Life(NodeId self, LogState found) {
             this.self = self;
-            this.metadataLog = new Agreement(self, found, this::save, environment, this);
+            this.metadataLog = new MetadataLog(self, found, this::save, environment, this);
         }
 
         private void save(byte[] state, Runnable durable) {
@@ -108,7 +108,7 @@ final class Quartet {
 
         private void send(NodeId to, Message message) {
             byte[] bytes = Frames.encode(message);
-            if (disksStandStill && message instanceof Consensus consensus) {
+            if (disksStandStill && message instanceof ConsensusMessage consensus) {
                 saidUnsaved.add(consensus.message().getClass().getSimpleName());
             }
             network.send(self, to, () -> deliver(self, to, bytes));
@@ -116,9 +116,9 @@ final class Quartet {
 
         /** Each command sets a bucket of its own: as many buckets, as many commands. */
         @Override
-        public void agreed(AgreedState state) {
+        public void agreed(ClusterMetadata state) {
             int commands = state.buckets().size();
-            byte[] bytes = AgreedCodec.encode(state);
+            byte[] bytes = MetadataCodec.encode(state);
             byte[] others = states.putIfAbsent(commands, bytes);
             if (others != null && !Arrays.equals(others, bytes)) {
                 throw new AssertionError("two states after " + commands + " commands");
@@ -141,7 +141,7 @@ final class Quartet {
     private void deliver(NodeId from, NodeId to, byte[] bytes) {
         Life life = lives.get(to);
         if (life != null) {
-            life.metadataLog.received(from, ((Consensus) Frames.decode(bytes)).message());
+            life.metadataLog.received(from, ((ConsensusMessage) Frames.decode(bytes)).message());
         }
     }
 
@@ -164,12 +164,13 @@ final class Quartet {
                         _ ->
                                 DurableStateCodec.encode(
                                         PaxosLog.begin(
-                                                Founding.snapshot(initial, voters), random)));
+                                                BootstrapSnapshot.snapshot(initial, voters),
+                                                random)));
         try {
             Life life = new Life(node, DurableStateCodec.decode(disk));
             crash(node);
             lives.put(node, life);
-            AgreedState known = life.metadataLog.state();
+            ClusterMetadata known = life.metadataLog.state();
             if (known != null) {
                 life.agreed(known);
             }
@@ -207,8 +208,8 @@ final class Quartet {
     }
 
     byte[] state(NodeId node) {
-        AgreedState state = life(node).metadataLog.state();
-        return state == null ? new byte[0] : AgreedCodec.encode(state);
+        ClusterMetadata state = life(node).metadataLog.state();
+        return state == null ? new byte[0] : MetadataCodec.encode(state);
     }
 
     boolean allAgree() {

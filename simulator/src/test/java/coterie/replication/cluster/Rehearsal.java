@@ -1,27 +1,27 @@
 package coterie.replication.cluster;
 
 import coterie.consensus.Snapshot;
-import coterie.replication.agreed.Address;
-import coterie.replication.agreed.AgreedCodec;
-import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.agreed.Command;
 import coterie.replication.agreed.HostPort;
-import coterie.replication.message.Consensus;
+import coterie.replication.agreed.MemberAddress;
+import coterie.replication.agreed.MetadataCodec;
+import coterie.replication.message.ConsensusMessage;
 import coterie.replication.message.LeaseGrant;
 import coterie.replication.message.Message;
 import coterie.replication.message.RingReport;
 import coterie.replication.paxos.DurableStateCodec;
 import coterie.replication.paxos.PaxosLog;
 import coterie.replication.shard.RingSettings;
-import coterie.ring.Arrival;
 import coterie.ring.Epoch;
+import coterie.ring.IncomingReplica;
 import coterie.ring.Member;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;
+import coterie.ring.PendingRingChange;
 import coterie.ring.Ring;
 import coterie.ring.RingChange;
 import coterie.ring.Topology;
-import coterie.ring.Undertaking;
 import coterie.simulator.Frames;
 import coterie.simulator.Network;
 import coterie.simulator.VirtualTime;
@@ -38,9 +38,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Nodes that change their ring: their agreements and {@link RingDuties} over a network that delays,
- * loses and cuts, with clocks that drift. Their shards are but timers: adopting, fetching and
- * handing over take a while.
+ * Nodes that change their ring: their agreements and {@link RingController} over a network that
+ * delays, loses and cuts, with clocks that drift. Their shards are but timers: adopting, fetching
+ * and handing over take a while.
  *
  * <p>At every moment it is held that the reads of whoever may answer strict requests go by a ring
  * to which the writes of all others go who may; that nobody fetches while somebody may serve by the
@@ -87,16 +87,20 @@ final class Rehearsal {
         for (int i = 1; i <= initialMembers; i++) {
             nodes.add(new NodeId("n" + i));
         }
-        AgreedState initial =
-                AgreedState.initial(
+        ClusterMetadata initial =
+                ClusterMetadata.initial(
                         Ring.initial(nodes.stream().map(Member::of).toList(), 16),
-                        Map.of(nodes.getLast(), new Address(new HostPort("old", 9101), null)));
+                        Map.of(
+                                nodes.getLast(),
+                                new MemberAddress(new HostPort("old", 9101), null)));
         epochs.add(initial.membership());
         for (NodeId node : nodes) {
             disks.put(
                     node,
                     DurableStateCodec.encode(
-                            PaxosLog.begin(Founding.snapshot(initial, SETTINGS.voters()), random)));
+                            PaxosLog.begin(
+                                    BootstrapSnapshot.snapshot(initial, SETTINGS.voters()),
+                                    random)));
             start(node);
         }
     }
@@ -167,13 +171,13 @@ final class Rehearsal {
         }
     }
 
-    List<Decision> propose(NodeId by, Command command) {
-        List<Decision> decisions = new ArrayList<>();
+    List<ProposalResult> propose(NodeId by, Command command) {
+        List<ProposalResult> decisions = new ArrayList<>();
         life(by).metadataLog.propose(command, 20 * SECOND, decisions::add);
         return decisions;
     }
 
-    List<Decision> propose(NodeId by, RingChange change) {
+    List<ProposalResult> propose(NodeId by, RingChange change) {
         return propose(by, new Command.Begin(change, null));
     }
 
@@ -200,7 +204,7 @@ final class Rehearsal {
 
     private void deliver(NodeId from, Understudy life, Message message) {
         switch (message) {
-            case Consensus consensus -> life.metadataLog.received(from, consensus.message());
+            case ConsensusMessage consensus -> life.metadataLog.received(from, consensus.message());
             case RingReport report -> life.duties.received(from, report);
             case LeaseGrant grant -> life.duties.received(from, grant);
             default -> throw new IllegalStateException("unexpected " + message);
@@ -209,14 +213,14 @@ final class Rehearsal {
     }
 
     /** A node goes by a state from now on. */
-    void adopted(AgreedState state) {
+    void adopted(ClusterMetadata state) {
         Membership membership = state.membership();
         long known = epochs.getLast().epoch().value();
         if (membership.epoch().value() > known) {
             epochs.add(membership);
         }
-        Undertaking change = membership.undertaking();
-        if (change != null && change.step() == Undertaking.Step.SWITCH) {
+        PendingRingChange change = membership.undertaking();
+        if (change != null && change.step() == PendingRingChange.Step.SWITCH) {
             Epoch begun = begunBefore(membership.epoch());
             for (NodeId node : arriving(membership)) {
                 if (!fetched.getOrDefault(begun, new TreeSet<>()).contains(node)) {
@@ -232,8 +236,8 @@ final class Rehearsal {
     private Epoch begunBefore(Epoch switching) {
         Epoch begun = Epoch.FIRST;
         for (Membership one : epochs) {
-            Undertaking change = one.undertaking();
-            boolean isFirstStep = change != null && change.step() == Undertaking.Step.BEGIN;
+            PendingRingChange change = one.undertaking();
+            boolean isFirstStep = change != null && change.step() == PendingRingChange.Step.BEGIN;
             if (isFirstStep && one.epoch().compareTo(switching) < 0) {
                 begun = one.epoch();
             }
@@ -243,9 +247,9 @@ final class Rehearsal {
 
     static SortedSet<NodeId> arriving(Membership membership) {
         SortedSet<NodeId> nodes = new TreeSet<>();
-        Undertaking change = membership.undertaking();
+        PendingRingChange change = membership.undertaking();
         if (change != null) {
-            Arrival.between(membership.ring(), change.next())
+            IncomingReplica.between(membership.ring(), change.next())
                     .forEach(arrival -> nodes.add(arrival.node()));
         }
         return nodes;
@@ -296,9 +300,9 @@ final class Rehearsal {
         byte[] wanted = null;
         for (NodeId node : membership.states().keySet()) {
             Understudy life = lives.get(node);
-            AgreedState state = life == null ? null : life.metadataLog.state();
+            ClusterMetadata state = life == null ? null : life.metadataLog.state();
             if (life != null && state != null) {
-                byte[] bytes = AgreedCodec.encode(state);
+                byte[] bytes = MetadataCodec.encode(state);
                 wanted = wanted == null ? bytes : wanted;
                 if (!Arrays.equals(wanted, bytes) || !life.epoch().equals(membership.epoch())) {
                     return false;

@@ -3,20 +3,20 @@ package coterie.replication.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.consensus.LogState;
-import coterie.replication.agreed.AgreedCodec;
-import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.agreed.Command;
-import coterie.replication.message.Consensus;
+import coterie.replication.agreed.MetadataCodec;
+import coterie.replication.message.ConsensusMessage;
 import coterie.replication.message.Message;
 import coterie.replication.paxos.PaxosLog;
-import coterie.ring.Arrival;
 import coterie.ring.Epoch;
+import coterie.ring.IncomingReplica;
 import coterie.ring.Member;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;
+import coterie.ring.PendingRingChange;
 import coterie.ring.Ring;
 import coterie.ring.RingChange;
-import coterie.ring.Undertaking;
 import coterie.simulator.FakeEnvironment;
 import coterie.simulator.Frames;
 import coterie.simulator.Network;
@@ -55,15 +55,15 @@ class ThousandMembersTest {
     private int arrived;
 
     /** A member that does nothing but agree. */
-    private final class Place implements AgreementListener {
+    private final class Place implements MetadataLogListener {
         private final NodeId self;
-        private final Agreement metadataLog;
+        private final MetadataLog metadataLog;
 
-        Place(NodeId self, AgreedState initial) {
+        Place(NodeId self, ClusterMetadata initial) {
             this.self = self;
-            LogState begun = PaxosLog.begin(Founding.snapshot(initial, VOTERS), random);
+            LogState begun = PaxosLog.begin(BootstrapSnapshot.snapshot(initial, VOTERS), random);
             FakeEnvironment environment = new FakeEnvironment(time, random, this::send);
-            this.metadataLog = new Agreement(self, begun, this::save, environment, this);
+            this.metadataLog = new MetadataLog(self, begun, this::save, environment, this);
         }
 
         private void save(byte[] state, Runnable durable) {
@@ -74,14 +74,14 @@ class ThousandMembersTest {
             messages++;
             bytes += Frames.encode(message).length;
             Place target = places.get(to);
-            if (target != null && message instanceof Consensus consensus) {
+            if (target != null && message instanceof ConsensusMessage consensus) {
                 network.send(
                         self, to, () -> target.metadataLog.received(self, consensus.message()));
             }
         }
 
         @Override
-        public void agreed(AgreedState state) {
+        public void agreed(ClusterMetadata state) {
             if (state.membership().epoch().compareTo(Epoch.FIRST) > 0) {
                 arrived++;
             }
@@ -118,8 +118,8 @@ class ThousandMembersTest {
         members.add(Member.of(JOINER));
         Ring after = before.next(members);
 
-        List<Arrival> replicas =
-                Arrival.between(before, after).stream()
+        List<IncomingReplica> replicas =
+                IncomingReplica.between(before, after).stream()
                         .filter(arrival -> arrival.place() < N && arrival.formerPlace() >= N)
                         .toList();
         int least = N * PARTITIONS / (MEMBERS + 1);
@@ -130,7 +130,7 @@ class ThousandMembersTest {
     @Test
     @Tag("ci")
     void aChangeIsAgreedOnAndSpreadWithAFewMessagesForEachMember(TestReporter reporter) {
-        AgreedState initial = AgreedState.initial(ring());
+        ClusterMetadata initial = ClusterMetadata.initial(ring());
         for (Member member : initial.membership().ring().members()) {
             places.put(member.id(), new Place(member.id(), initial));
         }
@@ -145,16 +145,16 @@ class ThousandMembersTest {
                 new Command.Begin(new RingChange.Join(Member.of(JOINER)), null),
                 5_000 * MILLIS,
                 decision -> {
-                    assertThat(decision).isInstanceOf(Decision.Agreed.class);
+                    assertThat(decision).isInstanceOf(ProposalResult.Agreed.class);
                     decidedAt[0] = time.nanos();
                 });
         runFor(10_000 * MILLIS);
 
-        AgreedState known = Objects.requireNonNull(first.metadataLog.state());
-        Undertaking undertaking = Objects.requireNonNull(known.membership().undertaking());
-        assertThat(undertaking.step()).isEqualTo(Undertaking.Step.BEGIN);
+        ClusterMetadata known = Objects.requireNonNull(first.metadataLog.state());
+        PendingRingChange undertaking = Objects.requireNonNull(known.membership().undertaking());
+        assertThat(undertaking.step()).isEqualTo(PendingRingChange.Step.BEGIN);
         assertThat(arrived).as("all have it on their disks").isEqualTo(MEMBERS);
-        int size = AgreedCodec.encode(known).length;
+        int size = MetadataCodec.encode(known).length;
         reporter.publishEntry(
                 Map.of(
                         "bytes of the agreed state",
@@ -162,7 +162,7 @@ class ThousandMembersTest {
                                 Locale.ROOT,
                                 "%,d, and %,d before",
                                 size,
-                                AgreedCodec.encode(initial).length),
+                                MetadataCodec.encode(initial).length),
                         "agreed on after",
                         (decidedAt[0] - proposedAt) / MILLIS + " ms",
                         "known to all after",

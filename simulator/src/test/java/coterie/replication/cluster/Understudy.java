@@ -1,15 +1,15 @@
 package coterie.replication.cluster;
 
 import coterie.consensus.LogState;
-import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.message.TransferStatus;
 import coterie.replication.shard.RingSettings;
 import coterie.ring.Epoch;
 import coterie.ring.MemberState;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;
+import coterie.ring.PendingRingChange;
 import coterie.ring.Topology;
-import coterie.ring.Undertaking;
 import coterie.simulator.Clock;
 import coterie.simulator.FakeEnvironment;
 import java.util.List;
@@ -17,11 +17,11 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** One life of a node in a {@link Rehearsal}; its shards are but timers. */
-final class Understudy implements AgreementListener, RingPort {
+final class Understudy implements MetadataLogListener, RingPort {
 
     final NodeId self;
-    final Agreement metadataLog;
-    final RingDuties duties;
+    final MetadataLog metadataLog;
+    final RingController duties;
     final DiskRegistration registration;
     final FakeEnvironment environment;
 
@@ -30,7 +30,7 @@ final class Understudy implements AgreementListener, RingPort {
 
     private final Rehearsal rehearsal;
     private final RandomGenerator chance;
-    private @Nullable AgreedState adopted;
+    private @Nullable ClusterMetadata adopted;
     private @Nullable Epoch fetching;
     private @Nullable Epoch fetched;
     private @Nullable Epoch cleared;
@@ -43,9 +43,9 @@ final class Understudy implements AgreementListener, RingPort {
                 new FakeEnvironment(
                         rehearsal.time, chance, (to, message) -> rehearsal.send(self, to, message));
         environment.setClock(chance.nextLong(), new Clock(chance.nextInt(-10_000, 10_000)));
-        this.metadataLog = new Agreement(self, found, this::save, environment, this);
+        this.metadataLog = new MetadataLog(self, found, this::save, environment, this);
         this.duties =
-                new RingDuties(
+                new RingController(
                         self,
                         metadataLog,
                         this,
@@ -106,11 +106,11 @@ final class Understudy implements AgreementListener, RingPort {
     }
 
     @Override
-    public void agreed(AgreedState state) {
+    public void agreed(ClusterMetadata state) {
         environment.later(chance.nextLong(100 * Rehearsal.MILLIS), () -> adopt(state));
     }
 
-    private void adopt(AgreedState state) {
+    private void adopt(ClusterMetadata state) {
         if (adopted == null || epoch().compareTo(state.membership().epoch()) <= 0) {
             boolean isNew = adopted == null || !epoch().equals(state.membership().epoch());
             adopted = state;
@@ -139,9 +139,11 @@ final class Understudy implements AgreementListener, RingPort {
         if (adopted == null) {
             return null;
         }
-        Undertaking change = membership().undertaking();
+        PendingRingChange change = membership().undertaking();
         boolean isBegun =
-                change != null && change.step() == Undertaking.Step.BEGIN && !change.isCancelled();
+                change != null
+                        && change.step() == PendingRingChange.Step.BEGIN
+                        && !change.isCancelled();
         boolean fetches =
                 isBegun
                         && Rehearsal.arriving(membership()).contains(self)
@@ -161,7 +163,7 @@ final class Understudy implements AgreementListener, RingPort {
 
     @Override
     public void mayFetch(Epoch begun) {
-        Undertaking change = adopted == null ? null : membership().undertaking();
+        PendingRingChange change = adopted == null ? null : membership().undertaking();
         if (change != null
                 && begun.equals(epoch())
                 && !begun.equals(fetching)

@@ -1,12 +1,12 @@
 package coterie.replication.gossip;
 
-import static coterie.replication.gossip.Solo.N2;
-import static coterie.replication.gossip.Solo.N3;
-import static coterie.replication.gossip.Solo.SECOND;
-import static coterie.replication.gossip.Solo.SELF;
-import static coterie.replication.gossip.Solo.dead;
-import static coterie.replication.gossip.Solo.ping;
-import static coterie.replication.gossip.Solo.suspect;
+import static coterie.replication.gossip.GossipFixture.N2;
+import static coterie.replication.gossip.GossipFixture.N3;
+import static coterie.replication.gossip.GossipFixture.SECOND;
+import static coterie.replication.gossip.GossipFixture.SELF;
+import static coterie.replication.gossip.GossipFixture.dead;
+import static coterie.replication.gossip.GossipFixture.ping;
+import static coterie.replication.gossip.GossipFixture.suspect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.message.Gossip;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 class GossiperTest {
 
-    private final Solo solo = new Solo();
+    private final GossipFixture solo = new GossipFixture();
 
     @Test
     void refutesASuspicionFirstInTheAnswerByAHigherIncarnation() {
@@ -130,14 +130,14 @@ class GossiperTest {
 
     @Test
     void takesNoAnswerOfOneWhoIsGoneAndBlamesNobodyForItsSilence() {
-        Solo solo = new Solo();
+        GossipFixture solo = new GossipFixture();
         Gossiper gossiper = solo.gossiper(3);
         gossiper.disconnected(N2);
         gossiper.connected(N2);
         Gossip.Ping ping = solo.last(Gossip.Ping.class, N2);
         gossiper.start();
         solo.pass(SECOND + SECOND / 4); // it has begun to probe somebody
-        gossiper.membersAre(List.of(Solo.SELF));
+        gossiper.membersAre(List.of(GossipFixture.SELF));
         solo.heard.clear();
         solo.sent.clear();
         gossiper.received(N2, solo.pongTo(ping));
@@ -149,7 +149,7 @@ class GossiperTest {
         assertThat(gossiper.healthScore()).isZero();
         assertThat(gossiper.isReachable(N2)).isTrue();
 
-        gossiper.membersAre(Solo.nodes(2));
+        gossiper.membersAre(GossipFixture.nodes(2));
         solo.pass(2 * SECOND);
         assertThat(solo.last(Gossip.Ping.class, N2)).isNotNull();
     }
@@ -174,11 +174,11 @@ class GossiperTest {
     @Test
     void relaysNoMorePingsThanItMayHaveOpen() {
         Gossiper gossiper = solo.gossiper(3);
-        for (int i = 0; i <= OpenPings.LIMIT; i++) {
+        for (int i = 0; i <= PendingPings.LIMIT; i++) {
             gossiper.received(N2, new Gossip.PingRequest(i, Epoch.FIRST, N3, List.of()));
         }
         assertThat(solo.events.stream().filter(Event.PROBE_RELAYED::equals))
-                .hasSize(OpenPings.LIMIT);
+                .hasSize(PendingPings.LIMIT);
         assertThat(solo.events).containsOnlyOnce(Event.RELAY_REFUSED);
 
         solo.pass(10 * SECOND);
@@ -220,7 +220,7 @@ class GossiperTest {
     private <T extends Gossip> T newest(Class<T> kind) {
         List<T> found = new ArrayList<>();
         solo.sent.stream()
-                .map(Solo.Sent::message)
+                .map(GossipFixture.Sent::message)
                 .filter(kind::isInstance)
                 .map(kind::cast)
                 .forEach(found::add);

@@ -1,8 +1,8 @@
 package coterie.replication.gossip;
 
-import static coterie.replication.gossip.Solo.N2;
-import static coterie.replication.gossip.Solo.N3;
-import static coterie.replication.gossip.Solo.suspect;
+import static coterie.replication.gossip.GossipFixture.N2;
+import static coterie.replication.gossip.GossipFixture.N3;
+import static coterie.replication.gossip.GossipFixture.suspect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.message.Gossip;

@@ -2,12 +2,12 @@ package coterie.replication.hint;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.Stage;
-import coterie.replication.message.Request;
+import coterie.replication.ShardFixture;
+import coterie.replication.message.PeerRequest;
 import coterie.replication.shard.Event;
-import coterie.storage.KeepHint;
 import coterie.storage.SharedRecord;
 import coterie.storage.Slot;
+import coterie.storage.StoreHint;
 import coterie.storage.version.Content;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,17 +20,19 @@ class HintSessionTest {
 
     private static final long LONGEST_MILLIS = HintSession.LONGEST_NANOS / 1_000_000;
 
-    private final Stage stage = new Stage(2, 8);
+    private final ShardFixture stage = new ShardFixture(2, 8);
     private final List<Boolean> wentWell = new ArrayList<>();
 
     private void deliver(int hints, int bytes) {
         Content value = new Content("text/plain", new byte[bytes]);
-        KeepHint keep = new KeepHint(new SharedRecord(Stage.written(1, value), 2), false);
+        StoreHint keep = new StoreHint(new SharedRecord(ShardFixture.written(1, value), 2), false);
         for (int i = 0; i < hints; i++) {
-            stage.one().engine().update(new Slot.Hint(Stage.TWO, Stage.key(i)), keep, _ -> {});
+            stage.one()
+                    .engine()
+                    .update(new Slot.Hint(ShardFixture.TWO, ShardFixture.key(i)), keep, _ -> {});
             stage.pass(20);
         }
-        new HintSession(stage.one().context(), Stage.TWO, true, wentWell::add).start();
+        new HintSession(stage.one().context(), ShardFixture.TWO, true, wentWell::add).start();
     }
 
     @ParameterizedTest
@@ -41,7 +43,7 @@ class HintSessionTest {
         deliver(most + 8, bytes);
         stage.pass(LONGEST_MILLIS + 1);
 
-        assertThat(stage.said(Stage.ONE, Request.Deliver.class)).hasSize(most);
+        assertThat(stage.said(ShardFixture.ONE, PeerRequest.Deliver.class)).hasSize(most);
         assertThat(wentWell).containsExactly(false);
     }
 
@@ -53,7 +55,7 @@ class HintSessionTest {
         stage.pass(LONGEST_MILLIS + 1);
 
         assertThat(stage.count(Event.HINT_DELIVERED)).isEqualTo(32);
-        assertThat(stage.said(Stage.ONE, Request.Deliver.class)).hasSize(64);
+        assertThat(stage.said(ShardFixture.ONE, PeerRequest.Deliver.class)).hasSize(64);
         assertThat(wentWell).containsExactly(true);
     }
 }

@@ -2,8 +2,8 @@ package coterie.replication.hint;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.Stage;
-import coterie.replication.Troupe;
+import coterie.replication.ScriptedCluster;
+import coterie.replication.ShardFixture;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.HintSettings;
 import coterie.ring.Key;
@@ -11,11 +11,11 @@ import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
 import coterie.ring.RingChange;
-import coterie.storage.KeepHint;
-import coterie.storage.Owed;
-import coterie.storage.OwedChange;
+import coterie.storage.PendingRepair;
+import coterie.storage.PendingRepairChange;
 import coterie.storage.SharedRecord;
 import coterie.storage.Slot;
+import coterie.storage.StoreHint;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -23,9 +23,9 @@ import org.junit.jupiter.api.Test;
 /** Hints in the second half of a join, in which reads use the new ring but it may be cancelled. */
 class HintsAcrossEpochsTest {
 
-    private static final NodeId JOINER = Troupe.id("n5");
+    private static final NodeId JOINER = ScriptedCluster.id("n5");
 
-    private final Troupe troupe = new Troupe(4, 32);
+    private final ScriptedCluster troupe = new ScriptedCluster(4, 32);
     private final RingChange join = new RingChange.Join(Member.of(JOINER));
     private final Ring before = troupe.membership().ring();
     private final Ring after = join.appliedTo(before);
@@ -33,16 +33,16 @@ class HintsAcrossEpochsTest {
     /** The joiner becomes its first replica, and the second is one of the old first two. */
     private final Key key =
             IntStream.range(0, 1_000)
-                    .mapToObj(Stage::key)
-                    .filter(one -> Troupe.list(after, one).getFirst().equals(JOINER))
+                    .mapToObj(ShardFixture::key)
+                    .filter(one -> ScriptedCluster.list(after, one).getFirst().equals(JOINER))
                     .filter(one ->
-                            Troupe.primaries(before, one, 2)
-                                    .contains(Troupe.list(after, one).get(1)))
+                            ScriptedCluster.primaries(before, one, 2)
+                                    .contains(ScriptedCluster.list(after, one).get(1)))
                     .findFirst()
                     .orElseThrow();
 
-    private final NodeId oldFirst = Troupe.list(before, key).getFirst();
-    private final String keeper = Troupe.list(before, key).getLast().value();
+    private final NodeId oldFirst = ScriptedCluster.list(before, key).getFirst();
+    private final String keeper = ScriptedCluster.list(before, key).getLast().value();
 
     /** Takes the join to its second step, and then stores a hint for a target that is down. */
     private void keepHint(NodeId target, int copies) {
@@ -51,7 +51,7 @@ class HintsAcrossEpochsTest {
         troupe.advance();
         troupe.crash(target.value());
         troupe.pass(20_000);
-        KeepHint hint = new KeepHint(new SharedRecord(Stage.written(1), copies), true);
+        StoreHint hint = new StoreHint(new SharedRecord(ShardFixture.written(1), copies), true);
         troupe.update(keeper, new Slot.Hint(target, key), hint);
     }
 
@@ -71,7 +71,7 @@ class HintsAcrossEpochsTest {
 
     @Test
     void aReroutedHintThatOnlyTheJoinerTookSurvivesTheCancellation() {
-        NodeId noReplica = Troupe.list(before, key).get(1);
+        NodeId noReplica = ScriptedCluster.list(before, key).get(1);
         keepHint(noReplica, 1);
         troupe.start(noReplica.value());
         troupe.pass(40_000);
@@ -87,7 +87,7 @@ class HintsAcrossEpochsTest {
 
     @Test
     void anExpiredHintIsNotOfferedToTheJoinerAlone() {
-        keepHint(Troupe.list(after, key).get(1), 2);
+        keepHint(ScriptedCluster.list(after, key).get(1), 2);
 
         troupe.jumpWallClocks(HintSettings.DEFAULT.maxAgeMillis());
         troupe.pass(40_000);
@@ -101,8 +101,10 @@ class HintsAcrossEpochsTest {
     @Test
     void aMissedHintIsMadeGoodOnlyInASettledRing() {
         troupe.begin(join);
-        Owed missed = new Owed(before.partitioner().of(key), oldFirst, Owed.Reason.MISSED_HINT);
-        troupe.engine(keeper).change(new OwedChange.Note(missed), () -> {});
+        PendingRepair missed =
+                new PendingRepair(
+                        before.partitioner().of(key), oldFirst, PendingRepair.Reason.MISSED_HINT);
+        troupe.engine(keeper).change(new PendingRepairChange.Note(missed), () -> {});
         troupe.pass(40_000);
         assertThat(troupe.engine(keeper).owed()).containsKey(missed);
 

@@ -29,7 +29,7 @@ final class FaultyProposer extends Proposer {
     }
 
     @Override
-    boolean mayAnswer(Judgement judged, List<Proposal> proposals) {
+    boolean mayAnswer(BatchResult judged, List<Proposal> proposals) {
         if (fault == RegisterFault.FAIL_AFTER_ACCEPT) {
             return !judged.isChange();
         }
@@ -41,7 +41,7 @@ final class FaultyProposer extends Proposer {
     }
 
     @Override
-    void continueFrom(State state) {
+    void continueFrom(RegisterState state) {
         if (fault == RegisterFault.FAIL_FROM_CACHE) {
             concludeFrom(state);
         } else {

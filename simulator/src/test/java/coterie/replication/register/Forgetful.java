@@ -32,14 +32,14 @@ final class Forgetful {
 
     /** The register as if no lock guarded it. */
     static Register unguarded(Register register) {
-        State state = register.state();
+        RegisterState state = register.state();
         return new Register(
                 register.since(),
                 register.promised(),
                 register.ballot(),
                 register.voted(),
                 register.knowledge(),
-                new State(state.version(), state.content(), null, state.memory()));
+                new RegisterState(state.version(), state.content(), null, state.memory()));
     }
 
     /** The partition as if no tombstone had ever been removed. */
@@ -80,29 +80,34 @@ final class Forgetful {
                 partition.high());
     }
 
-    private static State remembering(State state, Memory memory) {
-        return new State(state.version(), state.content(), state.fence(), memory);
+    private static RegisterState remembering(RegisterState state, RecentWrites memory) {
+        return new RegisterState(state.version(), state.content(), state.fence(), memory);
     }
 
-    static Question.Accept accept(Question.Accept accept, @Nullable RegisterFault fault) {
-        State state = accept.state();
-        Memory memory = state.memory();
-        State left =
+    static AcceptorRequest.Accept accept(
+            AcceptorRequest.Accept accept, @Nullable RegisterFault fault) {
+        RegisterState state = accept.state();
+        RecentWrites memory = state.memory();
+        RegisterState left =
                 switch (fault) {
-                    case NO_IDS -> remembering(state, new Memory(List.of(), memory.forgotten()));
-                    case IDS_EVICTED -> remembering(state, new Memory(memory.runs(), Ballot.NONE));
-                    case NO_TOKENS -> new State(state.version(), state.content(), null, memory);
+                    case NO_IDS ->
+                            remembering(state, new RecentWrites(List.of(), memory.forgotten()));
+                    case IDS_EVICTED ->
+                            remembering(state, new RecentWrites(memory.runs(), Ballot.NONE));
+                    case NO_TOKENS ->
+                            new RegisterState(state.version(), state.content(), null, memory);
                     case null, default -> state;
                 };
-        return new Question.Accept(accept.ballot(), left, accept.next());
+        return new AcceptorRequest.Accept(accept.ballot(), left, accept.next());
     }
 
-    static Answer answer(Answer answer, @Nullable RegisterFault fault) {
+    static AcceptorReply answer(AcceptorReply answer, @Nullable RegisterFault fault) {
         if (fault == RegisterFault.GC_IDS
-                && answer instanceof Answer.Known(var ballot, var voted, var whole, var state)
+                && answer
+                        instanceof AcceptorReply.Known(var ballot, var voted, var whole, var state)
                 && state.memory().runs().isEmpty()) {
-            return new Answer.Known(
-                    ballot, voted, whole, remembering(state, Memory.since(Ballot.NONE)));
+            return new AcceptorReply.Known(
+                    ballot, voted, whole, remembering(state, RecentWrites.since(Ballot.NONE)));
         }
         return answer;
     }

@@ -11,22 +11,22 @@ import java.util.TreeMap;
  */
 public final class IdealRegisters {
 
-    private final SortedMap<Key, State> states = new TreeMap<>();
+    private final SortedMap<Key, RegisterState> states = new TreeMap<>();
     private Ballot floor = Ballot.NONE;
     private long rounds;
 
     /** All that are not forgotten. */
-    public SortedMap<Key, State> states() {
+    public SortedMap<Key, RegisterState> states() {
         return states;
     }
 
-    public State state(Key key) {
-        return states.getOrDefault(key, State.absent(floor));
+    public RegisterState state(Key key) {
+        return states.getOrDefault(key, RegisterState.absent(floor));
     }
 
-    public Outcome apply(Key key, Wish wish) {
-        Judgement judged =
-                Judgement.of(
+    public RegisterResult apply(Key key, RegisterOperation wish) {
+        BatchResult judged =
+                BatchResult.of(
                         List.of(new Proposal(wish, _ -> {})),
                         state(key),
                         new Ballot(1, ++rounds, 1));

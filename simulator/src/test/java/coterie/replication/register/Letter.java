@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * @param epoch by which the sender went
  * @param request which is asked, or answered
  * @param answer null where this is the request itself
- * @param asker what the answer is for: a {@link Reading}, or null for the key's proposer
+ * @param asker what the answer is for: a {@link QuorumRead}, or null for the key's proposer
  */
 record Letter(
         Kind kind,
@@ -16,8 +16,8 @@ record Letter(
         int to,
         int epoch,
         String key,
-        @Nullable Question request,
-        @Nullable Answer answer,
+        @Nullable AcceptorRequest request,
+        @Nullable AcceptorReply answer,
         @Nullable Object asker) {
 
     /** What it is about, for those who choose among letters. */
@@ -36,23 +36,24 @@ record Letter(
         DROP
     }
 
-    static Kind kindOf(Question request) {
+    static Kind kindOf(AcceptorRequest request) {
         return switch (request) {
-            case Question.Read _ -> Kind.READ;
-            case Question.Prepare _ -> Kind.PREPARE;
-            case Question.Accept _ -> Kind.ACCEPT;
-            case Question.Copy _ -> Kind.COPY;
-            case Question.Hold _ -> Kind.HOLD;
-            case Question.Drop _ -> Kind.DROP;
+            case AcceptorRequest.Read _ -> Kind.READ;
+            case AcceptorRequest.Prepare _ -> Kind.PREPARE;
+            case AcceptorRequest.Accept _ -> Kind.ACCEPT;
+            case AcceptorRequest.Copy _ -> Kind.COPY;
+            case AcceptorRequest.Hold _ -> Kind.HOLD;
+            case AcceptorRequest.Drop _ -> Kind.DROP;
         };
     }
 
-    static Kind kindOfAnswerTo(Question request) {
+    static Kind kindOfAnswerTo(AcceptorRequest request) {
         return switch (request) {
-            case Question.Read _ -> Kind.KNOWN;
-            case Question.Prepare _ -> Kind.PROMISE;
-            case Question.Accept _ -> Kind.VOTED;
-            case Question.Copy _, Question.Hold _, Question.Drop _ -> Kind.HOLDS;
+            case AcceptorRequest.Read _ -> Kind.KNOWN;
+            case AcceptorRequest.Prepare _ -> Kind.PROMISE;
+            case AcceptorRequest.Accept _ -> Kind.VOTED;
+            case AcceptorRequest.Copy _, AcceptorRequest.Hold _, AcceptorRequest.Drop _ ->
+                    Kind.HOLDS;
         };
     }
 }

@@ -15,7 +15,7 @@ final class NodeProposers {
     private final RegisterCluster cluster;
     private final RegisterNode node;
     private final Map<String, FaultyProposer> proposers = new TreeMap<>();
-    private final List<Reading> readings = new ArrayList<>();
+    private final List<QuorumRead> readings = new ArrayList<>();
     private final Map<String, Integer> attempts = new HashMap<>();
     private final long life;
     private long rounds;
@@ -61,7 +61,7 @@ final class NodeProposers {
         }
 
         @Override
-        public Electorate electorate() {
+        public AcceptorSet electorate() {
             return cluster.electorate(node.epoch);
         }
 
@@ -73,9 +73,9 @@ final class NodeProposers {
         }
 
         @Override
-        public void ask(Question request) {
-            Question said = request;
-            if (request instanceof Question.Accept accept) {
+        public void ask(AcceptorRequest request) {
+            AcceptorRequest said = request;
+            if (request instanceof AcceptorRequest.Accept accept) {
                 said = Forgetful.accept(accept, cluster.fault);
             }
             for (int member : cluster.members(node.epoch)) {
@@ -91,9 +91,9 @@ final class NodeProposers {
 
     void submit(String key, Proposal proposal) {
         Proposer.Chosen cached = has(RegisterFault.READ_CACHE) ? proposer(key).chosen : null;
-        if (cached != null && proposal.wish().equals(new Wish.Read(null))) {
-            proposal.answer(new Outcome.Found(cached.state()));
-        } else if (proposal.wish() instanceof Wish.Read) {
+        if (cached != null && proposal.wish().equals(new RegisterOperation.Read(null))) {
+            proposal.answer(new RegisterResult.Found(cached.state()));
+        } else if (proposal.wish() instanceof RegisterOperation.Read) {
             boolean joins = has(RegisterFault.READ_JOINS) && !readings.isEmpty();
             if (joins && readings.getLast() instanceof Joined joined && joined.key.equals(key)) {
                 joined.more.add(proposal);
@@ -106,25 +106,25 @@ final class NodeProposers {
     }
 
     private void read(String key, Proposal proposal) {
-        Reading reading = new Joined(key, cluster.electorate(node.epoch), proposal);
+        QuorumRead reading = new Joined(key, cluster.electorate(node.epoch), proposal);
         readings.add(reading);
         for (int member : cluster.members(node.epoch)) {
-            cluster.send(node.number, member, node.epoch, key, Question.Read.READ, reading);
+            cluster.send(node.number, member, node.epoch, key, AcceptorRequest.Read.READ, reading);
         }
     }
 
     /** One that others may join, where that mistake is built in. */
-    private final class Joined extends Reading {
+    private final class Joined extends QuorumRead {
         private final String key;
         private final List<Proposal> more = new ArrayList<>();
-        private final Map<NodeId, Answer.Known> heard = new TreeMap<>();
+        private final Map<NodeId, AcceptorReply.Known> heard = new TreeMap<>();
 
-        Joined(String key, Electorate electorate, Proposal proposal) {
+        Joined(String key, AcceptorSet electorate, Proposal proposal) {
             super(electorate, proposal);
             this.key = key;
         }
 
-        void answered(int from, Answer.Known known) {
+        void answered(int from, AcceptorReply.Known known) {
             heard.put(RegisterNode.NAMES.get(from), known);
             if (has(RegisterFault.READ_HIGHEST)) {
                 answerHighest();
@@ -134,27 +134,27 @@ final class NodeProposers {
                 case OPEN -> {}
                 case ANSWERED -> {
                     readings.remove(this);
-                    more.forEach(one -> one.answer(new Outcome.Found(known.state())));
+                    more.forEach(one -> one.answer(new RegisterResult.Found(known.state())));
                 }
                 case UNSETTLED -> settle();
             }
         }
 
         @Override
-        boolean mayAnswer(Judgement judged) {
-            boolean isRead = proposal().wish() instanceof Wish.Read;
+        boolean mayAnswer(BatchResult judged) {
+            boolean isRead = proposal().wish() instanceof RegisterOperation.Read;
             return (isRead && has(RegisterFault.READ_NO_RECORD)) || super.mayAnswer(judged);
         }
 
         private void answerHighest() {
             if (cluster.electorate(node.epoch).isQuorum(heard::containsKey)) {
                 readings.remove(this);
-                State highest =
+                RegisterState highest =
                         heard.values().stream()
                                 .max((one, other) -> one.ballot().compareTo(other.ballot()))
                                 .orElseThrow()
                                 .state();
-                proposal().answer(new Outcome.Found(highest));
+                proposal().answer(new RegisterResult.Found(highest));
             }
         }
 
@@ -188,11 +188,11 @@ final class NodeProposers {
     }
 
     /** Takes what a replica says to a request of this node's. */
-    void take(Letter letter, Question request, Answer answer) {
-        if (answer instanceof Answer.Refused(Ballot promised)) {
+    void take(Letter letter, AcceptorRequest request, AcceptorReply answer) {
+        if (answer instanceof AcceptorReply.Refused(Ballot promised)) {
             rounds = Math.max(rounds, promised.round());
         } else if (letter.asker() instanceof Joined reading) {
-            if (readings.contains(reading) && answer instanceof Answer.Known known) {
+            if (readings.contains(reading) && answer instanceof AcceptorReply.Known known) {
                 reading.answered(letter.from(), known);
             }
         } else if (proposers.containsKey(letter.key())) {
@@ -201,11 +201,11 @@ final class NodeProposers {
     }
 
     void ringChanged() {
-        List<Reading> waiting = List.copyOf(readings);
+        List<QuorumRead> waiting = List.copyOf(readings);
         for (FaultyProposer proposer : proposers.values()) {
             proposer.ringChanged();
         }
-        for (Reading reading : waiting) {
+        for (QuorumRead reading : waiting) {
             if (reading instanceof Joined joined) {
                 joined.settle();
             }

@@ -25,7 +25,7 @@ final class RegisterCluster {
     final int[] jumps;
     final List<RegisterNode> nodes = new ArrayList<>();
     private final List<Ring> rings = new ArrayList<>();
-    final Clients clients = new Clients(this);
+    final RegisterClients clients = new RegisterClients(this);
     private List<Letter> written = new ArrayList<>();
     private long time;
 
@@ -78,11 +78,11 @@ final class RegisterCluster {
         return rings.getLast();
     }
 
-    Electorate electorate(int epoch) {
+    AcceptorSet electorate(int epoch) {
         List<List<Integer>> lists = ring(epoch).lists();
         List<List<Integer>> counted =
                 has(RegisterFault.NEW_LIST_ALONE) ? List.of(lists.getLast()) : lists;
-        return new Electorate(
+        return new AcceptorSet(
                 counted.stream()
                         .map(list -> list.stream().map(RegisterNode.NAMES::get).toList())
                         .toList());
@@ -94,7 +94,13 @@ final class RegisterCluster {
         return members;
     }
 
-    void send(int from, int to, int epoch, String key, Question request, @Nullable Object asker) {
+    void send(
+            int from,
+            int to,
+            int epoch,
+            String key,
+            AcceptorRequest request,
+            @Nullable Object asker) {
         written.add(new Letter(Letter.kindOf(request), from, to, epoch, key, request, null, asker));
     }
 
@@ -116,7 +122,7 @@ final class RegisterCluster {
     }
 
     void askAgain(long name, int at) {
-        Clients.Again again = clients.again(name);
+        RegisterClients.Again again = clients.again(name);
         if (again != null && nodes.get(at).isUp) {
             nodes.get(at).proposers.submit(again.key(), again.proposal());
         }
@@ -149,7 +155,7 @@ final class RegisterCluster {
     private record Told(int since, TreeMap<String, Register> registers) {}
 
     private void serve(RegisterNode node, Letter letter) {
-        Question request = letter.request();
+        AcceptorRequest request = letter.request();
         if (request == null) {
             boolean mayTell =
                     node.partition.whole()
@@ -161,9 +167,10 @@ final class RegisterCluster {
             }
             return;
         }
-        Answer answer = node.serve(letter.key(), request);
+        AcceptorReply answer = node.serve(letter.key(), request);
         boolean isAnswered =
-                !(request instanceof Question.Copy) && !(request instanceof Question.Drop);
+                !(request instanceof AcceptorRequest.Copy)
+                        && !(request instanceof AcceptorRequest.Drop);
         if (isAnswered) {
             written.add(
                     new Letter(
@@ -350,11 +357,11 @@ final class RegisterCluster {
 
     /** The write that left the latest value that anybody holds, or null where there is none. */
     @Nullable Long latestWrite(String key) {
-        State latest = latestState(key);
-        return latest == null || !latest.isPresent() ? null : Clients.nameOf(latest);
+        RegisterState latest = latestState(key);
+        return latest == null || !latest.isPresent() ? null : RegisterClients.nameOf(latest);
     }
 
-    @Nullable State latestState(String key) {
+    @Nullable RegisterState latestState(String key) {
         return nodes.stream()
                 .map(node -> node.registers.get(key))
                 .filter(register -> register != null)

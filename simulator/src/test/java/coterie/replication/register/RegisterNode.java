@@ -48,12 +48,12 @@ final class RegisterNode {
 
     /** Takes an answer to a request of this node's. */
     void take(Letter letter) {
-        Answer answer = letter.answer();
-        Question request = letter.request();
+        AcceptorReply answer = letter.answer();
+        AcceptorRequest request = letter.request();
         if (letter.epoch() != epoch || request == null || answer == null) {
             return;
         }
-        if (request instanceof Question.Hold(Ballot ballot)) {
+        if (request instanceof AcceptorRequest.Hold(Ballot ballot)) {
             holds(letter.from(), letter.key(), ballot, answer);
         } else {
             proposers.take(letter, request, answer);
@@ -68,8 +68,8 @@ final class RegisterNode {
         return new Acceptor(partition, registers.get(key), isSettled());
     }
 
-    private Answer store(String key, Acceptor acceptor, Question request) {
-        Answer answer = acceptor.answer(request);
+    private AcceptorReply store(String key, Acceptor acceptor, AcceptorRequest request) {
+        AcceptorReply answer = acceptor.answer(request);
         partition = acceptor.partition();
         Register after = acceptor.register();
         if (after == null) {
@@ -81,31 +81,32 @@ final class RegisterNode {
     }
 
     /** Answers as a replica, by the mistakes that are built in. */
-    Answer serve(String key, Question request) {
+    AcceptorReply serve(String key, AcceptorRequest request) {
         Register before = registers.get(key);
         if (has(RegisterFault.REUSE_BALLOT)
                 && before != null
-                && request instanceof Question.Prepare(Ballot asked)
+                && request instanceof AcceptorRequest.Prepare(Ballot asked)
                 && asked.equals(before.promised())) {
             registers.put(key, Forgetful.promised(before, Ballot.startOf(asked.epoch())));
         }
         if (has(RegisterFault.COPY_REFUSED)
                 && before != null
-                && request instanceof Question.Copy(Ballot copied, var _)
+                && request instanceof AcceptorRequest.Copy(Ballot copied, var _)
                 && before.promised().isAbove(copied)) {
-            return new Answer.Holds(false);
+            return new AcceptorReply.Holds(false);
         }
-        boolean mayRemove = request instanceof Question.Hold || request instanceof Question.Drop;
+        boolean mayRemove =
+                request instanceof AcceptorRequest.Hold || request instanceof AcceptorRequest.Drop;
         if (mayRemove && before != null && has(RegisterFault.GC_TOKENS)) {
             registers.put(key, Forgetful.unguarded(before));
         }
         PartitionState was = partition;
-        if (request instanceof Question.Copy && has(RegisterFault.COPY_BELOW_FLOOR)) {
+        if (request instanceof AcceptorRequest.Copy && has(RegisterFault.COPY_BELOW_FLOOR)) {
             partition = Forgetful.floorless(was);
         }
-        Answer answer = store(key, acceptor(key), request);
+        AcceptorReply answer = store(key, acceptor(key), request);
         Register after = registers.get(key);
-        if (request instanceof Question.Copy) {
+        if (request instanceof AcceptorRequest.Copy) {
             if (has(RegisterFault.COPY_BELOW_FLOOR)) {
                 partition = was;
             }
@@ -113,19 +114,19 @@ final class RegisterNode {
                 registers.put(key, Forgetful.voted(after));
             }
         }
-        if (request instanceof Question.Drop && has(RegisterFault.GC_NO_FLOOR)) {
+        if (request instanceof AcceptorRequest.Drop && has(RegisterFault.GC_NO_FLOOR)) {
             partition = was;
         }
-        if (request instanceof Question.Hold(Ballot ballot)
+        if (request instanceof AcceptorRequest.Hold(Ballot ballot)
                 && after != null
                 && has(RegisterFault.GC_COPIES)) {
-            return new Answer.Holds(partition.whole() && after.ballot().equals(ballot));
+            return new AcceptorReply.Holds(partition.whole() && after.ballot().equals(ballot));
         }
-        if (request instanceof Question.Accept(Ballot ballot, var _, var _)
+        if (request instanceof AcceptorRequest.Accept(Ballot ballot, var _, var _)
                 && before != null
                 && before.ballot().equals(ballot)
                 && has(RegisterFault.ACK_AS_NEXT)) {
-            return new Answer.Voted(true);
+            return new AcceptorReply.Voted(true);
         }
         return Forgetful.answer(answer, cluster.fault);
     }
@@ -158,7 +159,8 @@ final class RegisterNode {
         }
         told.forEach((key, register) -> {
             if (!register.ballot().equals(Ballot.NONE)) {
-                Answer _ = serve(key, new Question.Copy(register.ballot(), register.state()));
+                AcceptorReply _ =
+                        serve(key, new AcceptorRequest.Copy(register.ballot(), register.state()));
             }
             Register here = registers.get(key);
             if (here != null
@@ -304,7 +306,7 @@ final class RegisterNode {
                 && !register.ballot().equals(Ballot.NONE)
                 && !isBlank
                 && isMember) {
-            Question copy = new Question.Copy(register.ballot(), register.state());
+            AcceptorRequest copy = new AcceptorRequest.Copy(register.ballot(), register.state());
             cluster.send(number, to, epoch, key, copy, null);
         }
     }
@@ -321,7 +323,7 @@ final class RegisterNode {
             return;
         }
         if (has(RegisterFault.GC_ALONE)) {
-            Answer _ = serve(key, new Question.Drop(register.ballot()));
+            AcceptorReply _ = serve(key, new AcceptorRequest.Drop(register.ballot()));
         } else {
             proveRemoval(key, register);
         }
@@ -334,24 +336,24 @@ final class RegisterNode {
                 && register.ballot().equals(Ballot.NONE)
                 && !lacks(register)
                 && partition.whole()) {
-            Answer _ = serve(key, new Question.Drop(Ballot.NONE));
+            AcceptorReply _ = serve(key, new AcceptorRequest.Drop(Ballot.NONE));
         }
     }
 
     private void proveRemoval(String key, Register register) {
         removals.put(key, new Removal(register.ballot(), new TreeSet<>()));
         for (int member : cluster.ring(epoch).lists().getFirst()) {
-            Question hold = new Question.Hold(register.ballot());
+            AcceptorRequest hold = new AcceptorRequest.Hold(register.ballot());
             cluster.send(number, member, epoch, key, hold, null);
         }
     }
 
-    private void holds(int from, String key, Ballot ballot, Answer answer) {
+    private void holds(int from, String key, Ballot ballot, AcceptorReply answer) {
         Removal removal = removals.get(key);
         if (removal == null || !removal.ballot().equals(ballot)) {
             return;
         }
-        if (answer instanceof Answer.Holds(boolean isSo) && isSo) {
+        if (answer instanceof AcceptorReply.Holds(boolean isSo) && isSo) {
             removal.holders().add(from);
         }
         List<Integer> all = cluster.ring(epoch).lists().getFirst();
@@ -359,7 +361,7 @@ final class RegisterNode {
         if (removal.holders().size() == wanted) {
             removals.remove(key);
             for (int member : all) {
-                cluster.send(number, member, epoch, key, new Question.Drop(ballot), null);
+                cluster.send(number, member, epoch, key, new AcceptorRequest.Drop(ballot), null);
             }
         }
     }

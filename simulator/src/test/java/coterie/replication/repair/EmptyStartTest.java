@@ -2,19 +2,22 @@ package coterie.replication.repair;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.Troupe;
+import coterie.replication.ScriptedCluster;
 import coterie.ring.NodeId;
-import coterie.storage.Owed;
+import coterie.storage.PendingRepair;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** What a node owes that lost its disk in a cluster of three, while n4 joins. */
 class EmptyStartTest {
 
-    private final Troupe troupe = new Troupe(3, 8);
+    private final ScriptedCluster troupe = new ScriptedCluster(3, 8);
 
     private List<NodeId> owedTo() {
-        return troupe.engine("n1").owed().keySet().stream().map(Owed::peer).distinct().toList();
+        return troupe.engine("n1").owed().keySet().stream()
+                .map(PendingRepair::peer)
+                .distinct()
+                .toList();
     }
 
     private void cancel() {
@@ -33,7 +36,9 @@ class EmptyStartTest {
         troupe.wipe("n1");
         troupe.start("n1");
         troupe.pass(30_000);
-        assertThat(owedTo()).as("it may come to hold what n1 has lost").contains(Troupe.id("n4"));
+        assertThat(owedTo())
+                .as("it may come to hold what n1 has lost")
+                .contains(ScriptedCluster.id("n4"));
         assertThat(troupe.node("n1").isVerified()).isFalse();
 
         troupe.crash("n4");

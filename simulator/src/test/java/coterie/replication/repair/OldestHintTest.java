@@ -2,16 +2,16 @@ package coterie.replication.repair;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.Stage;
+import coterie.replication.ShardFixture;
 import coterie.replication.hint.HintAges;
 import coterie.replication.message.Gossip;
 import coterie.replication.shard.Event;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
-import coterie.storage.KeepHint;
 import coterie.storage.SharedRecord;
 import coterie.storage.Slot;
-import coterie.storage.table.Table;
+import coterie.storage.StoreHint;
+import coterie.storage.table.ShardTable;
 import coterie.storage.version.Tombstone;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -19,15 +19,19 @@ import org.junit.jupiter.api.Test;
 /** What a node tells of its oldest hint, and how the collection of tombstones waits for it. */
 class OldestHintTest {
 
-    private static final Slot HINT = new Slot.Hint(new NodeId("n3"), Stage.key(0));
+    private static final Slot HINT = new Slot.Hint(new NodeId("n3"), ShardFixture.key(0));
 
-    private final Stage stage = new Stage(3, 8);
+    private final ShardFixture stage = new ShardFixture(3, 8);
 
     private long told() {
-        int before = stage.said(Stage.ONE, Gossip.Pong.class).size();
-        stage.one().node().received(Stage.TWO, new Gossip.Ping(before, Stage.EPOCH, 0, List.of()));
+        int before = stage.said(ShardFixture.ONE, Gossip.Pong.class).size();
+        stage.one()
+                .node()
+                .received(
+                        ShardFixture.TWO,
+                        new Gossip.Ping(before, ShardFixture.EPOCH, 0, List.of()));
         stage.pass(1);
-        List<Gossip.Pong> pongs = stage.said(Stage.ONE, Gossip.Pong.class);
+        List<Gossip.Pong> pongs = stage.said(ShardFixture.ONE, Gossip.Pong.class);
         assertThat(pongs).hasSize(before + 1);
         return pongs.getLast().oldestHintMillis();
     }
@@ -35,7 +39,10 @@ class OldestHintTest {
     private void keepHint() {
         stage.one()
                 .engine()
-                .update(HINT, new KeepHint(new SharedRecord(Stage.written(1), 3), true), _ -> {});
+                .update(
+                        HINT,
+                        new StoreHint(new SharedRecord(ShardFixture.written(1), 3), true),
+                        _ -> {});
         stage.pass(100);
     }
 
@@ -66,7 +73,7 @@ class OldestHintTest {
 
     @Test
     void aTombstoneIsCollectedOnceNobodyHasAHintFromBefore() {
-        Stage two = deletedAndCompared();
+        ShardFixture two = deletedAndCompared();
         TombstoneCollector collector = two.one().shard().tombstones();
 
         // The other's oldest hint is from before the comparison, however often it says so.
@@ -75,42 +82,44 @@ class OldestHintTest {
             hear(two, ageMillis);
             two.pass(1_000);
         }
-        assertThat(two.diskOfOne().found(Table.RECORDS)).hasSize(1);
+        assertThat(two.diskOfOne().found(ShardTable.RECORDS)).hasSize(1);
         for (int second = 0; second < 120; second++) {
             hear(two, HintAges.UNKNOWN);
             two.pass(1_000);
         }
-        assertThat(two.diskOfOne().found(Table.RECORDS)).hasSize(1);
+        assertThat(two.diskOfOne().found(ShardTable.RECORDS)).hasSize(1);
 
         for (int second = 0; second < 120; second++) {
             hear(two, HintAges.UNKNOWN - 1);
             two.pass(1_000);
         }
-        assertThat(two.diskOfOne().found(Table.RECORDS)).as("an age beyond all clocks").hasSize(1);
+        assertThat(two.diskOfOne().found(ShardTable.RECORDS))
+                .as("an age beyond all clocks")
+                .hasSize(1);
 
         hear(two, HintAges.NONE);
-        collector.heardOldestHint(Stage.TWO, two.nowNanos(), HintAges.NONE);
+        collector.heardOldestHint(ShardFixture.TWO, two.nowNanos(), HintAges.NONE);
         two.pass(10_000);
-        assertThat(two.diskOfOne().found(Table.RECORDS)).isEmpty();
+        assertThat(two.diskOfOne().found(ShardTable.RECORDS)).isEmpty();
         assertThat(two.count(Event.TOMBSTONE_COLLECTED)).isEqualTo(2);
     }
 
-    private static void hear(Stage two, long ageOfTwosMillis) {
-        for (Stage.Actors actors : List.of(two.one(), two.two())) {
+    private static void hear(ShardFixture two, long ageOfTwosMillis) {
+        for (ShardFixture.Actors actors : List.of(two.one(), two.two())) {
             TombstoneCollector collector = actors.shard().tombstones();
-            collector.heardOldestHint(Stage.ONE, two.nowNanos(), HintAges.NONE);
-            collector.heardOldestHint(Stage.TWO, two.nowNanos(), ageOfTwosMillis);
+            collector.heardOldestHint(ShardFixture.ONE, two.nowNanos(), HintAges.NONE);
+            collector.heardOldestHint(ShardFixture.TWO, two.nowNanos(), ageOfTwosMillis);
         }
     }
 
     /** A cluster of two that hold the same tombstone, have compared notes, and begin to collect. */
-    private static Stage deletedAndCompared() {
-        Stage two = new Stage(2, 8);
-        Key key = Stage.key(0);
-        for (Stage.Actors actors : List.of(two.one(), two.two())) {
-            two.store(actors, key, Stage.written(1, Tombstone.TOMBSTONE));
+    private static ShardFixture deletedAndCompared() {
+        ShardFixture two = new ShardFixture(2, 8);
+        Key key = ShardFixture.key(0);
+        for (ShardFixture.Actors actors : List.of(two.one(), two.two())) {
+            two.store(actors, key, ShardFixture.written(1, Tombstone.TOMBSTONE));
         }
-        for (Stage.Actors actors : List.of(two.one(), two.two())) {
+        for (ShardFixture.Actors actors : List.of(two.one(), two.two())) {
             actors.shard().antiEntropy().startRound(1);
             two.pass(1_000);
             actors.shard().tombstones().start();

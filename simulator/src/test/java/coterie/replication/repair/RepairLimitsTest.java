@@ -2,21 +2,21 @@ package coterie.replication.repair;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.Stage;
+import coterie.replication.ShardFixture;
 import coterie.replication.hint.HintDelivery;
-import coterie.replication.hint.HintKeeping;
+import coterie.replication.hint.HintWriter;
+import coterie.replication.message.PeerReply;
+import coterie.replication.message.PeerReply.Reason;
 import coterie.replication.message.RepairReply;
 import coterie.replication.message.RepairRequest;
-import coterie.replication.message.Reply;
-import coterie.replication.message.Reply.Reason;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.HintSettings;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.storage.KeepHint;
 import coterie.storage.SharedRecord;
 import coterie.storage.Slot;
+import coterie.storage.StoreHint;
 import coterie.storage.StoredRecord;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,17 +31,17 @@ class RepairLimitsTest {
 
     @Test
     void noMoreExchangesAreInProgressThanTheirBound() {
-        Stage stage = new Stage(5, 32);
+        ShardFixture stage = new ShardFixture(5, 32);
         assertThat(4 * 32).isGreaterThan(AntiEntropy.MAX_EXCHANGES);
         stage.distort(_ -> null);
 
         stage.one().shard().antiEntropy().startRound(1);
         stage.pass(1_000);
-        assertThat(stage.said(Stage.ONE, RepairRequest.TreeNode.class))
+        assertThat(stage.said(ShardFixture.ONE, RepairRequest.TreeNode.class))
                 .hasSize(AntiEntropy.MAX_EXCHANGES);
 
         stage.pass(5_000);
-        assertThat(stage.said(Stage.ONE, RepairRequest.TreeNode.class))
+        assertThat(stage.said(ShardFixture.ONE, RepairRequest.TreeNode.class))
                 .as("those that nobody answered have ended, and the others have begun")
                 .hasSize(4 * 32);
         stage.pass(10_000);
@@ -50,8 +50,8 @@ class RepairLimitsTest {
 
     @Test
     void fewExchangesAreLetOnToWhatCostsAndTheOthersWaitTheirTurn() {
-        Stage stage = new Stage(2, 8);
-        stage.storeAll(stage.two(), IntStream.range(0, 64).mapToObj(Stage::key).toList());
+        ShardFixture stage = new ShardFixture(2, 8);
+        stage.storeAll(stage.two(), IntStream.range(0, 64).mapToObj(ShardFixture::key).toList());
         stage.distort(message -> message instanceof RepairReply.Versions ? null : message);
 
         stage.one().shard().antiEntropy().startRound(1);
@@ -64,22 +64,22 @@ class RepairLimitsTest {
 
     @Test
     void anExchangeThatWaitsForItsTurnHasAskedForItsRootAlone() {
-        Stage stage = new Stage(2, 8);
-        stage.storeAll(stage.two(), IntStream.range(0, 64).mapToObj(Stage::key).toList());
+        ShardFixture stage = new ShardFixture(2, 8);
+        stage.storeAll(stage.two(), IntStream.range(0, 64).mapToObj(ShardFixture::key).toList());
         stage.distort(message -> message instanceof RepairReply.Versions ? null : message);
 
         stage.one().shard().antiEntropy().startRound(1);
         stage.pass(1_000);
 
         List<PartitionId> letOn = partitionsListed(stage);
-        assertThat(stage.said(Stage.ONE, RepairRequest.TreeNode.class))
+        assertThat(stage.said(ShardFixture.ONE, RepairRequest.TreeNode.class))
                 .filteredOn(request -> !letOn.contains(request.partition()))
                 .extracting(RepairRequest.TreeNode::level)
                 .containsExactly(0, 0, 0, 0);
     }
 
-    private static List<PartitionId> partitionsListed(Stage stage) {
-        return stage.said(Stage.ONE, RepairRequest.LeafVersions.class).stream()
+    private static List<PartitionId> partitionsListed(ShardFixture stage) {
+        return stage.said(ShardFixture.ONE, RepairRequest.LeafVersions.class).stream()
                 .map(RepairRequest.LeafVersions::partition)
                 .distinct()
                 .toList();
@@ -87,35 +87,40 @@ class RepairLimitsTest {
 
     @Test
     void noMoreLeavesAreComputedAnewForOthersThanTheirBound() {
-        Stage stage = new Stage(2, 8);
-        for (int id = 0; id <= ExchangePartner.MAX_REHASHES; id++) {
+        ShardFixture stage = new ShardFixture(2, 8);
+        for (int id = 0; id <= RepairResponder.MAX_REHASHES; id++) {
             stage.one()
                     .shard()
                     .serve(
-                            Stage.TWO,
-                            new RepairRequest.RehashLeaves(id, Stage.EPOCH, PARTITION, 0, 9));
+                            ShardFixture.TWO,
+                            new RepairRequest.RehashLeaves(
+                                    id, ShardFixture.EPOCH, PARTITION, 0, 9));
         }
         stage.pass(1_000);
 
-        assertThat(stage.said(Stage.ONE, Reply.Refused.class))
+        assertThat(stage.said(ShardFixture.ONE, PeerReply.Refused.class))
                 .containsExactly(
-                        new Reply.Refused(
-                                ExchangePartner.MAX_REHASHES, Stage.EPOCH, Reason.OVERLOADED));
-        assertThat(stage.said(Stage.ONE, RepairReply.Rehashed.class))
-                .hasSize(ExchangePartner.MAX_REHASHES);
+                        new PeerReply.Refused(
+                                RepairResponder.MAX_REHASHES,
+                                ShardFixture.EPOCH,
+                                Reason.OVERLOADED));
+        assertThat(stage.said(ShardFixture.ONE, RepairReply.Rehashed.class))
+                .hasSize(RepairResponder.MAX_REHASHES);
 
         stage.one()
                 .shard()
-                .serve(Stage.TWO, new RepairRequest.RehashLeaves(99, Stage.EPOCH, PARTITION, 0, 9));
+                .serve(
+                        ShardFixture.TWO,
+                        new RepairRequest.RehashLeaves(99, ShardFixture.EPOCH, PARTITION, 0, 9));
         stage.pass(1_000);
-        assertThat(stage.said(Stage.ONE, RepairReply.Rehashed.class))
+        assertThat(stage.said(ShardFixture.ONE, RepairReply.Rehashed.class))
                 .as("there is room again")
-                .hasSize(ExchangePartner.MAX_REHASHES + 1);
+                .hasSize(RepairResponder.MAX_REHASHES + 1);
     }
 
     @Test
     void aStepOfARebuildForWhichTheEngineHadTooMuchToDoIsAskedForAgain() {
-        Stage stage = new Stage(2, 8);
+        ShardFixture stage = new ShardFixture(2, 8);
         List<Long> rebuilt = new ArrayList<>();
         int[] asked = new int[1];
         stage.engineHears(name -> !name.equals("rehash") || asked[0]++ > 0);
@@ -135,34 +140,34 @@ class RepairLimitsTest {
 
     @Test
     void anExchangeWithTreesThatAreBeingRebuiltWaitsForThem() {
-        Stage stage = new Stage(2, 8);
-        Key key = Stage.key(0);
-        stage.store(stage.one(), key, Stage.written(1));
-        stage.store(stage.two(), key, Stage.written(1));
+        ShardFixture stage = new ShardFixture(2, 8);
+        Key key = ShardFixture.key(0);
+        stage.store(stage.one(), key, ShardFixture.written(1));
+        stage.store(stage.two(), key, ShardFixture.written(1));
         stage.restartOne();
         PartitionId partition = stage.ring().partitioner().of(key);
-        List<Exchange.Result> results = new ArrayList<>();
+        List<RepairSession.Result> results = new ArrayList<>();
 
-        new Exchange(
+        new RepairSession(
                         stage.one().repair(),
                         stage.common(partition),
-                        Exchange.Admission.AT_ONCE,
+                        RepairSession.Admission.AT_ONCE,
                         results::add)
                 .start();
         stage.pass(1_000);
 
         assertThat(stage.count(Event.TREE_REBUILT)).isEqualTo(1);
         assertThat(results)
-                .extracting(Exchange.Result::ending)
-                .containsExactly(Exchange.Ending.VERIFIED);
+                .extracting(RepairSession.Result::ending)
+                .containsExactly(RepairSession.Ending.VERIFIED);
     }
 
     @Test
     void aNoteOfMissedHintsThatIsOnItsWayServesForAllOfItsPartitionAndForNoneAfterwards() {
-        Stage stage = new Stage(3, 8);
+        ShardFixture stage = new ShardFixture(3, 8);
         List<Key> keys =
                 IntStream.range(0, 200)
-                        .mapToObj(Stage::key)
+                        .mapToObj(ShardFixture::key)
                         .filter(key -> stage.ring().partitioner().of(key).equals(PARTITION))
                         .toList();
         assertThat(keys).hasSizeGreaterThan(10);
@@ -173,7 +178,7 @@ class RepairLimitsTest {
         missAll(stage, keys);
         assertThat(stage.count(Event.HINT_MISSED)).isEqualTo(1);
 
-        stage.pass(HintKeeping.NOTE_TIMEOUT_NANOS / 1_000_000);
+        stage.pass(HintWriter.NOTE_TIMEOUT_NANOS / 1_000_000);
         missOne(stage, keys.getFirst());
         assertThat(stage.count(Event.HINT_MISSED)).isEqualTo(2);
         assertThat(stage.one().engine().owed()).hasSize(1);
@@ -184,33 +189,33 @@ class RepairLimitsTest {
                 .isEqualTo(3);
     }
 
-    private static void missAll(Stage stage, List<Key> keys) {
+    private static void missAll(ShardFixture stage, List<Key> keys) {
         stage.diskOfOne().failSyncs(MANY);
         keys.forEach(key -> keep(stage, key));
         stage.pass(1_000);
         stage.diskOfOne().mend();
     }
 
-    private static void missOne(Stage stage, Key key) {
+    private static void missOne(ShardFixture stage, Key key) {
         stage.diskOfOne().failSyncs(1);
         keep(stage, key);
         stage.pass(1_000);
     }
 
-    private static void keep(Stage stage, Key key) {
-        StoredRecord record = new StoredRecord(Stage.written(1), 3, null, true);
-        stage.one().shard().coordinator().hintKeeping().keep(Stage.TWO, key, record);
+    private static void keep(ShardFixture stage, Key key) {
+        StoredRecord record = new StoredRecord(ShardFixture.written(1), 3, null, true);
+        stage.one().shard().coordinator().hintKeeping().keep(ShardFixture.TWO, key, record);
     }
 
     @Test
     void countedHintsThatNobodyTakesAreTriedLessAndLessOften() {
-        Stage stage = new Stage(5, 8);
+        ShardFixture stage = new ShardFixture(5, 8);
         Key key = keyWithoutOne(stage);
         stage.one()
                 .engine()
                 .update(
-                        new Slot.Hint(Stage.TWO, key),
-                        new KeepHint(new SharedRecord(Stage.written(1), 3), true),
+                        new Slot.Hint(ShardFixture.TWO, key),
+                        new StoreHint(new SharedRecord(ShardFixture.written(1), 3), true),
                         _ -> {});
         stage.ring().members().forEach(member -> stage.one().shard().disconnected(member.id()));
         stage.pass(HintSettings.DEFAULT.maxAgeMillis() + 1_000);
@@ -232,13 +237,14 @@ class RepairLimitsTest {
     }
 
     /** Of which n2 is to hold a copy, and n1 none. */
-    private static Key keyWithoutOne(Stage stage) {
+    private static Key keyWithoutOne(ShardFixture stage) {
         return IntStream.range(0, 1_000)
-                .mapToObj(Stage::key)
+                .mapToObj(ShardFixture::key)
                 .filter(key -> {
                     PartitionId partition = stage.ring().partitioner().of(key);
                     List<NodeId> primaries = stage.ring().preferenceList(partition, 3).primaries();
-                    return primaries.contains(Stage.TWO) && !primaries.contains(Stage.ONE);
+                    return primaries.contains(ShardFixture.TWO)
+                            && !primaries.contains(ShardFixture.ONE);
                 })
                 .findFirst()
                 .orElseThrow();

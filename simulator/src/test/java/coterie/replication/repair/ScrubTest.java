@@ -3,7 +3,7 @@ package coterie.replication.repair;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import coterie.replication.Stage;
+import coterie.replication.ShardFixture;
 import coterie.ring.HashRange;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
@@ -28,12 +28,12 @@ class ScrubTest {
     @ParameterizedTest
     @CsvSource({"0, 0, 2", "1000, 15, 18"})
     void itHoldsBackWhileClientsKeepTheShardBusy(int requests, int minSeconds, int maxSeconds) {
-        Stage stage = new Stage(2, 4);
+        ShardFixture stage = new ShardFixture(2, 4);
         for (int i = 0; i < KEYS; i++) {
             stage.store(
                     stage.one(),
-                    Stage.key(i),
-                    Stage.written(1, new Content("a/b", new byte[VALUE_BYTES])));
+                    ShardFixture.key(i),
+                    ShardFixture.written(1, new Content("a/b", new byte[VALUE_BYTES])));
         }
         Scrub scrub =
                 new Scrub(
@@ -54,7 +54,7 @@ class ScrubTest {
         assertThat(seconds).isBetween(minSeconds, maxSeconds);
     }
 
-    private static void second(Stage stage, int requests) {
+    private static void second(ShardFixture stage, int requests) {
         for (int i = 0; i < requests; i++) {
             stage.one().context().budget().requestTook(1_000_000);
         }
@@ -78,7 +78,7 @@ class ScrubTest {
             HashRange range = partitioner.range(last);
             List<Key> keys =
                     IntStream.range(0, 20_000)
-                            .mapToObj(Stage::key)
+                            .mapToObj(ShardFixture::key)
                             .filter(key -> partitioner.of(key).equals(last))
                             .sorted(Scan.ORDER)
                             .toList();

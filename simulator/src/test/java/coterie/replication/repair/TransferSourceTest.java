@@ -2,18 +2,18 @@ package coterie.replication.repair;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.Stage;
-import coterie.replication.Troupe;
+import coterie.replication.ScriptedCluster;
+import coterie.replication.ShardFixture;
+import coterie.replication.message.PeerReply;
 import coterie.replication.message.RepairReply;
 import coterie.replication.message.RepairRequest;
-import coterie.replication.message.Reply;
 import coterie.replication.shard.Event;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
-import coterie.storage.Expected;
+import coterie.storage.ExpectedVersion;
 import coterie.storage.SharedRecord;
 import coterie.storage.StoredRecord;
 import coterie.storage.merkle.VersionDigest;
@@ -32,7 +32,7 @@ class TransferSourceTest {
     private static final NodeId N4 = new NodeId("n4");
     private static final int MOST = StoredRecord.MAX_COPIES;
 
-    private final Troupe troupe = new Troupe(3, 8);
+    private final ScriptedCluster troupe = new ScriptedCluster(3, 8);
 
     private Epoch epoch() {
         return troupe.membership().epoch();
@@ -44,11 +44,11 @@ class TransferSourceTest {
     }
 
     /** What n1 says to a request of a node. */
-    private Reply ask(String from, RepairRequest<?> request) {
-        int before = troupe.said("n1", Reply.class).size();
-        troupe.node("n1").received(Troupe.id(from), request);
+    private PeerReply ask(String from, RepairRequest<?> request) {
+        int before = troupe.said("n1", PeerReply.class).size();
+        troupe.node("n1").received(ScriptedCluster.id(from), request);
         troupe.pass(10);
-        return troupe.said("n1", Reply.class).stream()
+        return troupe.said("n1", PeerReply.class).stream()
                 .skip(before)
                 .filter(reply -> reply.id() == request.id())
                 .findFirst()
@@ -63,10 +63,10 @@ class TransferSourceTest {
         return new RepairRequest.FetchRecords(7, epoch(), PARTITION, minCopies, MOST, after);
     }
 
-    private static Key keyOf(Troupe troupe, PartitionId partition) {
+    private static Key keyOf(ScriptedCluster troupe, PartitionId partition) {
         for (int i = 0; ; i++) {
-            if (troupe.next().partitioner().of(Stage.key(i)).equals(partition)) {
-                return Stage.key(i);
+            if (troupe.next().partitioner().of(ShardFixture.key(i)).equals(partition)) {
+                return ShardFixture.key(i);
             }
         }
     }
@@ -75,13 +75,14 @@ class TransferSourceTest {
     void aNewReplicaGetsTheRecordsThatItIsToHoldAndNoOthers() {
         begin();
         Key key = keyOf(troupe, PARTITION);
-        troupe.store("n1", key, Stage.written(1), minCopies());
+        troupe.store("n1", key, ShardFixture.written(1), minCopies());
 
         RepairReply.Records records = (RepairReply.Records) ask("n4", fetch(minCopies(), null));
 
         assertThat(records.records())
                 .containsExactly(
-                        new RepairReply.Copy(key, new SharedRecord(Stage.written(1), minCopies())));
+                        new RepairReply.Copy(
+                                key, new SharedRecord(ShardFixture.written(1), minCopies())));
         assertThat(records.resumeAfter()).isNull();
     }
 
@@ -89,7 +90,7 @@ class TransferSourceTest {
     void recordsOfMoreCopiesThanWereAskedForAreLeftOut() {
         begin();
         Key key = keyOf(troupe, PARTITION);
-        troupe.store("n1", key, Stage.written(1), MOST);
+        troupe.store("n1", key, ShardFixture.written(1), MOST);
         RepairRequest<?> fetch =
                 new RepairRequest.FetchRecords(7, epoch(), PARTITION, minCopies(), MOST - 1, null);
 
@@ -109,7 +110,7 @@ class TransferSourceTest {
     private int commonCopies() {
         List<NodeId> replicas =
                 troupe.membership().ring().preferenceList(PARTITION, MOST).primaries();
-        return Math.max(replicas.indexOf(Stage.ONE), replicas.indexOf(Stage.TWO)) + 1;
+        return Math.max(replicas.indexOf(ShardFixture.ONE), replicas.indexOf(ShardFixture.TWO)) + 1;
     }
 
     @ParameterizedTest
@@ -118,11 +119,11 @@ class TransferSourceTest {
         Partitioner partitioner = troupe.membership().ring().partitioner();
         List<Key> keys =
                 IntStream.range(0, 10_000)
-                        .mapToObj(Stage::key)
+                        .mapToObj(ShardFixture::key)
                         .filter(key -> partitioner.of(key).equals(PARTITION))
                         .toList();
         for (int i = 0; i < wanted + others; i++) {
-            troupe.store("n1", keys.get(i), Stage.written(1), i < wanted ? MOST : 1);
+            troupe.store("n1", keys.get(i), ShardFixture.written(1), i < wanted ? MOST : 1);
         }
 
         RepairReply.Records page = (RepairReply.Records) ask("n2", fetch(commonCopies(), null));
@@ -153,9 +154,11 @@ class TransferSourceTest {
     @Test
     void aMemberHearsWhichVersionsAreNotHeldJustSo() {
         Key held = keyOf(troupe, PARTITION);
-        troupe.store("n1", held, Stage.written(1), 3);
-        Expected same = Expected.of(held, new StoredRecord(Stage.written(1), 3, null, true));
-        Expected other = Expected.of(held, new StoredRecord(Stage.written(2), 3, null, true));
+        troupe.store("n1", held, ShardFixture.written(1), 3);
+        ExpectedVersion same =
+                ExpectedVersion.of(held, new StoredRecord(ShardFixture.written(1), 3, null, true));
+        ExpectedVersion other =
+                ExpectedVersion.of(held, new StoredRecord(ShardFixture.written(2), 3, null, true));
 
         RepairReply.Missing missing =
                 (RepairReply.Missing) ask("n2", find(PARTITION, List.of(other, same, other)));
@@ -166,8 +169,8 @@ class TransferSourceTest {
     @Test
     void asManyVersionsAsOneRequestMayHoldAreLookedUp() {
         Key held = keyOf(troupe, PARTITION);
-        Expected none = new Expected(held, VersionDigest.NONE);
-        List<Expected> versions = new ArrayList<>();
+        ExpectedVersion none = new ExpectedVersion(held, VersionDigest.NONE);
+        List<ExpectedVersion> versions = new ArrayList<>();
         for (int i = 0; i < RepairRequest.MAX_VERSIONS; i++) {
             versions.add(none);
         }
@@ -177,22 +180,22 @@ class TransferSourceTest {
         assertThat(missing.which().cardinality()).isEqualTo(RepairRequest.MAX_VERSIONS);
     }
 
-    private RepairRequest<?> find(PartitionId partition, List<Expected> versions) {
+    private RepairRequest<?> find(PartitionId partition, List<ExpectedVersion> versions) {
         return new RepairRequest.FindMissing(7, epoch(), partition, versions);
     }
 
     @ParameterizedTest
     @CsvSource({"stranger, 3", "n2, 4", "n2, 4000"})
     void nonsenseAboutVersionsIsRejected(String from, int partition) {
-        Expected version = new Expected(keyOf(troupe, PARTITION), VersionDigest.NONE);
+        ExpectedVersion version = new ExpectedVersion(keyOf(troupe, PARTITION), VersionDigest.NONE);
 
         assertRejected(ask(from, find(new PartitionId(partition), List.of(version))));
     }
 
-    private static void assertRejected(Reply reply) {
+    private static void assertRejected(PeerReply reply) {
         assertThat(reply)
-                .isInstanceOf(Reply.Refused.class)
-                .extracting(rejected -> ((Reply.Refused) rejected).reason())
-                .isEqualTo(Reply.Reason.MISDIRECTED);
+                .isInstanceOf(PeerReply.Refused.class)
+                .extracting(rejected -> ((PeerReply.Refused) rejected).reason())
+                .isEqualTo(PeerReply.Reason.MISDIRECTED);
     }
 }

@@ -2,17 +2,17 @@ package coterie.replication.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.Stage;
-import coterie.replication.message.Reply;
-import coterie.replication.message.Reply.Reason;
-import coterie.replication.message.Request;
+import coterie.replication.ShardFixture;
+import coterie.replication.message.PeerReply;
+import coterie.replication.message.PeerReply.Reason;
+import coterie.replication.message.PeerRequest;
 import coterie.replication.shard.Event;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.SharedRecord;
 import coterie.storage.StoredRecord;
-import coterie.storage.table.Table;
+import coterie.storage.table.ShardTable;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -23,50 +23,64 @@ class ReplicaTest {
     private static final Epoch OTHER_EPOCH = new Epoch(99);
     private static final int TIMEOUT_MILLIS = 1_000;
 
-    private final Stage stage = new Stage(12, 32);
+    private final ShardFixture stage = new ShardFixture(12, 32);
 
     @Test
     void takesAHintOfAPartitionThatItHolds() {
-        stage.one().shard().serve(Stage.TWO, delivery(keyOf(Stage.ONE, 2), Stage.EPOCH));
+        stage.one()
+                .shard()
+                .serve(ShardFixture.TWO, delivery(keyOf(ShardFixture.ONE, 2), ShardFixture.EPOCH));
         stage.pass(100);
 
-        assertThat(stage.said(Stage.ONE, Reply.Delivered.class)).hasSize(1);
-        assertThat(stage.diskOfOne().found(Table.RECORDS)).hasSize(1);
+        assertThat(stage.said(ShardFixture.ONE, PeerReply.Delivered.class)).hasSize(1);
+        assertThat(stage.diskOfOne().found(ShardTable.RECORDS)).hasSize(1);
     }
 
     @Test
     void rejectsAHintOfFewerCopiesThanItsPlaceInTheListIsFor() {
-        stage.one().shard().serve(Stage.TWO, delivery(keyOf(Stage.ONE, 3), Stage.EPOCH));
+        stage.one()
+                .shard()
+                .serve(ShardFixture.TWO, delivery(keyOf(ShardFixture.ONE, 3), ShardFixture.EPOCH));
 
         assertRejected(Reason.MISDIRECTED);
     }
 
     @Test
     void rejectsAHintOfAPartitionThatItDoesNotHold() {
-        stage.one().shard().serve(Stage.TWO, delivery(keyOf(Stage.ONE, false), Stage.EPOCH));
+        stage.one()
+                .shard()
+                .serve(
+                        ShardFixture.TWO,
+                        delivery(keyOf(ShardFixture.ONE, false), ShardFixture.EPOCH));
 
         assertRejected(Reason.MISDIRECTED);
     }
 
     @Test
     void saysThatTheRingMayBeToBlameWhereAHintOfANeighbouringEpochIsNotForIt() {
-        stage.one().shard().serve(Stage.TWO, delivery(keyOf(Stage.ONE, false), OTHER_EPOCH));
+        stage.one()
+                .shard()
+                .serve(ShardFixture.TWO, delivery(keyOf(ShardFixture.ONE, false), OTHER_EPOCH));
 
         assertRejected(Reason.OTHER_EPOCH);
     }
 
     @Test
     void keepsAHintForAReplicaOfThePartition() {
-        stage.one().shard().serve(Stage.TWO, write(keyOf(Stage.TWO, true), Stage.TWO));
+        stage.one()
+                .shard()
+                .serve(ShardFixture.TWO, write(keyOf(ShardFixture.TWO, true), ShardFixture.TWO));
         stage.pass(100);
 
-        assertThat(stage.said(Stage.ONE, Reply.Stored.class)).hasSize(1);
+        assertThat(stage.said(ShardFixture.ONE, PeerReply.Stored.class)).hasSize(1);
         assertThat(stage.one().engine().hintCounts()).hasSize(1);
     }
 
     @Test
     void keepsNoHintForANodeThatDoesNotHoldThePartition() {
-        stage.one().shard().serve(Stage.TWO, write(keyOf(Stage.TWO, false), Stage.TWO));
+        stage.one()
+                .shard()
+                .serve(ShardFixture.TWO, write(keyOf(ShardFixture.TWO, false), ShardFixture.TWO));
 
         assertRejected(Reason.MISDIRECTED);
     }
@@ -74,31 +88,33 @@ class ReplicaTest {
     @Test
     void keepsNoHintForANodeThatIsNoMember() {
         NodeId stranger = new NodeId("stranger");
-        stage.one().shard().serve(Stage.TWO, write(keyOf(Stage.TWO, true), stranger));
+        stage.one().shard().serve(ShardFixture.TWO, write(keyOf(ShardFixture.TWO, true), stranger));
 
         assertRejected(Reason.MISDIRECTED);
     }
 
     @Test
     void takesNoHintForItselfOfAPartitionThatItDoesNotHold() {
-        stage.one().shard().serve(Stage.TWO, write(keyOf(Stage.ONE, false), Stage.ONE));
+        stage.one()
+                .shard()
+                .serve(ShardFixture.TWO, write(keyOf(ShardFixture.ONE, false), ShardFixture.ONE));
 
         assertRejected(Reason.MISDIRECTED);
     }
 
     @Test
     void keepsNoHintOfANeighbouringEpochForANodeThatDoesNotHoldThePartition() {
-        Key key = keyOf(Stage.TWO, false);
+        Key key = keyOf(ShardFixture.TWO, false);
         stage.one()
                 .shard()
                 .serve(
-                        Stage.TWO,
-                        new Request.Replicate(
+                        ShardFixture.TWO,
+                        new PeerRequest.Replicate(
                                 1,
                                 OTHER_EPOCH,
                                 key,
-                                new SharedRecord(Stage.written(1), 3),
-                                Stage.TWO,
+                                new SharedRecord(ShardFixture.written(1), 3),
+                                ShardFixture.TWO,
                                 TIMEOUT_MILLIS));
 
         assertRejected(Reason.OTHER_EPOCH);
@@ -106,26 +122,26 @@ class ReplicaTest {
 
     private void assertRejected(Reason reason) {
         stage.pass(100);
-        assertThat(stage.said(Stage.ONE, Reply.class))
-                .containsExactly(new Reply.Refused(1, Stage.EPOCH, reason));
+        assertThat(stage.said(ShardFixture.ONE, PeerReply.class))
+                .containsExactly(new PeerReply.Refused(1, ShardFixture.EPOCH, reason));
         assertThat(stage.count(Event.MISDIRECTED)).isEqualTo(1);
-        assertThat(stage.diskOfOne().found(Table.RECORDS)).isEmpty();
-        for (Table table : Table.BESIDE) {
+        assertThat(stage.diskOfOne().found(ShardTable.RECORDS)).isEmpty();
+        for (ShardTable table : ShardTable.BESIDE) {
             assertThat(stage.diskOfOne().found(table)).as("%s", table).isEmpty();
         }
     }
 
-    private static Request<?> delivery(Key key, Epoch epoch) {
-        return new Request.Deliver(
-                1, epoch, key, new SharedRecord(Stage.written(1), 3), TIMEOUT_MILLIS);
+    private static PeerRequest<?> delivery(Key key, Epoch epoch) {
+        return new PeerRequest.Deliver(
+                1, epoch, key, new SharedRecord(ShardFixture.written(1), 3), TIMEOUT_MILLIS);
     }
 
-    private static Request<?> write(Key key, @Nullable NodeId hintFor) {
-        return new Request.Replicate(
+    private static PeerRequest<?> write(Key key, @Nullable NodeId hintFor) {
+        return new PeerRequest.Replicate(
                 1,
-                Stage.EPOCH,
+                ShardFixture.EPOCH,
                 key,
-                new SharedRecord(Stage.written(1), 3),
+                new SharedRecord(ShardFixture.written(1), 3),
                 hintFor,
                 TIMEOUT_MILLIS);
     }
@@ -133,7 +149,7 @@ class ReplicaTest {
     /** A key in whose preference list the node has this place, counted from 0. */
     private Key keyOf(NodeId node, int place) {
         for (int i = 0; ; i++) {
-            Key key = Stage.key(i);
+            Key key = ShardFixture.key(i);
             if (replicasOf(key).indexOf(node) == place) {
                 return key;
             }
@@ -149,7 +165,7 @@ class ReplicaTest {
     /** A key of a partition that the node holds, or does not hold. */
     private Key keyOf(NodeId node, boolean holds) {
         for (int i = 0; ; i++) {
-            Key key = Stage.key(i);
+            Key key = ShardFixture.key(i);
             if (replicasOf(key).contains(node) == holds) {
                 return key;
             }

@@ -2,10 +2,10 @@ package coterie.replication.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.Troupe;
+import coterie.replication.ScriptedCluster;
 import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.api.Reports;
-import coterie.replication.api.Reports.Report;
+import coterie.replication.api.ReportService;
+import coterie.replication.api.ReportService.Report;
 import coterie.simulator.VirtualTime;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,13 +18,17 @@ class ReportingTest {
 
     private static final long TIMEOUT_MILLIS = 100;
 
-    private final Troupe troupe = new Troupe(3, 8);
+    private final ScriptedCluster troupe = new ScriptedCluster(3, 8);
 
     private List<Report> ask(String member) {
         List<Report> heard = new ArrayList<>();
         troupe.node("n1")
                 .reports()
-                .ask(Troupe.id(member), "load", TIMEOUT_MILLIS * VirtualTime.MILLI, heard::add);
+                .ask(
+                        ScriptedCluster.id(member),
+                        "load",
+                        TIMEOUT_MILLIS * VirtualTime.MILLI,
+                        heard::add);
         troupe.pass(2 * TIMEOUT_MILLIS);
         return heard;
     }
@@ -67,7 +71,7 @@ class ReportingTest {
 
     @Test
     void aReportAboveTheLimitIsNotSent() {
-        String rest = "x".repeat(Reports.MAX_BYTES - "load".length());
+        String rest = "x".repeat(ReportService.MAX_BYTES - "load".length());
         reports("n2", rest);
         reports("n3", rest + "x");
 

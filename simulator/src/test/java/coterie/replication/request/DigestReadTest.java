@@ -2,13 +2,13 @@ package coterie.replication.request;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.Stage;
-import coterie.replication.api.Count;
+import coterie.replication.ShardFixture;
 import coterie.replication.api.Failure;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReadOutcome;
-import coterie.replication.message.Reply;
+import coterie.replication.api.ReplicaCount;
+import coterie.replication.message.PeerReply;
 import coterie.replication.shard.Event;
 import coterie.ring.Key;
 import coterie.storage.version.Actor;
@@ -23,11 +23,11 @@ import org.junit.jupiter.api.Test;
 
 /** Reads of large values, which a replica does not send where the coordinator has the same. */
 class DigestReadTest {
-    private static final Key KEY = Stage.key(1);
+    private static final Key KEY = ShardFixture.key(1);
     private static final Siblings OLD = written(1, 1);
 
-    private final Stage stage = new Stage(2, 4);
-    private final List<Reply.HeldReply> sent = new ArrayList<>();
+    private final ShardFixture stage = new ShardFixture(2, 4);
+    private final List<PeerReply.ReadReply> sent = new ArrayList<>();
 
     private static Siblings written(long counter, int filling) {
         byte[] bytes = new byte[Replies.DIGESTED_BYTES];
@@ -39,7 +39,7 @@ class DigestReadTest {
 
     private ReadOutcome readWhereTheOtherHolds(Siblings other) {
         stage.distort(message -> {
-            if (message instanceof Reply.HeldReply held) {
+            if (message instanceof PeerReply.ReadReply held) {
                 sent.add(held);
             }
             return message;
@@ -52,7 +52,12 @@ class DigestReadTest {
                 .coordinator()
                 .get(
                         new GetRequest(
-                                KEY, null, 2, Count.Word.ALL, Quorum.Kind.SLOPPY, 1_000_000_000L),
+                                KEY,
+                                null,
+                                2,
+                                ReplicaCount.Word.ALL,
+                                Quorum.Kind.SLOPPY,
+                                1_000_000_000L),
                         read::add);
         stage.pass(100);
         return read.getFirst();

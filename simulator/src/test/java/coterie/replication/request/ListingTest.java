@@ -2,19 +2,19 @@ package coterie.replication.request;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.Stage;
-import coterie.replication.Troupe;
-import coterie.replication.agreed.AgreedState;
+import coterie.replication.ScriptedCluster;
+import coterie.replication.ShardFixture;
+import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.api.BucketProperties;
-import coterie.replication.api.Count;
 import coterie.replication.api.Failure;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.Quorum;
-import coterie.replication.message.Request;
+import coterie.replication.api.ReplicaCount;
+import coterie.replication.message.PeerRequest;
 import coterie.ring.Key;
 import coterie.ring.property.Property;
-import coterie.storage.OwedChange;
+import coterie.storage.PendingRepairChange;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,22 +30,28 @@ class ListingTest {
 
     private static final int COPIES = 3;
     private static final List<String> NODES = List.of("n1", "n2", "n3");
-    private static final List<Key> KEYS = IntStream.range(10, 30).mapToObj(Stage::key).toList();
+    private static final List<Key> KEYS =
+            IntStream.range(10, 30).mapToObj(ShardFixture::key).toList();
     private static final long TIMEOUT_NANOS = 5_000_000_000L;
 
-    private final Troupe troupe = settled();
+    private final ScriptedCluster troupe = settled();
 
     /** Nodes that have been compared with each other since their disks were empty. */
-    private static Troupe settled() {
-        Troupe troupe = new Troupe(NODES.size(), 4);
+    private static ScriptedCluster settled() {
+        ScriptedCluster troupe = new ScriptedCluster(NODES.size(), 4);
         NODES.forEach(node ->
-                troupe.engine(node).change(new OwedChange.AcknowledgeStart(List.of()), () -> {}));
+                troupe.engine(node)
+                        .change(new PendingRepairChange.AcknowledgeStart(List.of()), () -> {}));
         troupe.pass(20);
         return troupe;
     }
 
     private static List<Key> listed(
-            Troupe troupe, String node, @Nullable Count r, int limit, byte @Nullable [] after) {
+            ScriptedCluster troupe,
+            String node,
+            @Nullable ReplicaCount r,
+            int limit,
+            byte @Nullable [] after) {
         List<ListOutcome> outcomes = new ArrayList<>();
         troupe.node(node)
                 .list(
@@ -68,14 +74,14 @@ class ListingTest {
         return keys;
     }
 
-    private List<Key> listed(String node, @Nullable Count r) {
+    private List<Key> listed(String node, @Nullable ReplicaCount r) {
         return listed(troupe, node, r, ListRequest.MAX_LIMIT, null);
     }
 
     private void store(String... nodes) {
         for (int i = 0; i < KEYS.size(); i++) {
             for (String node : nodes) {
-                troupe.store(node, KEYS.get(i), Stage.written(i + 1), COPIES);
+                troupe.store(node, KEYS.get(i), ShardFixture.written(i + 1), COPIES);
             }
         }
     }
@@ -85,7 +91,7 @@ class ListingTest {
         store("n2", "n3");
 
         assertThat(listed("n1", null)).as("what any one replica says").isEmpty();
-        assertThat(listed("n1", Count.Word.QUORUM)).isEqualTo(KEYS);
+        assertThat(listed("n1", ReplicaCount.Word.QUORUM)).isEqualTo(KEYS);
     }
 
     /**
@@ -106,16 +112,25 @@ class ListingTest {
                 60,
                 Gaps::from,
                 gaps -> {
-                    Troupe cluster = settled();
+                    ScriptedCluster cluster = settled();
                     for (int i = 0; i < KEYS.size(); i++) {
                         for (int node = 0; node < NODES.size(); node++) {
                             if (node != gaps.holders().get(i)) {
                                 cluster.store(
-                                        NODES.get(node), KEYS.get(i), Stage.written(i + 1), COPIES);
+                                        NODES.get(node),
+                                        KEYS.get(i),
+                                        ShardFixture.written(i + 1),
+                                        COPIES);
                             }
                         }
                     }
-                    assertThat(listed(cluster, gaps.asked(), Count.Word.QUORUM, gaps.limit(), null))
+                    assertThat(
+                                    listed(
+                                            cluster,
+                                            gaps.asked(),
+                                            ReplicaCount.Word.QUORUM,
+                                            gaps.limit(),
+                                            null))
                             .isEqualTo(KEYS);
                 });
     }
@@ -128,19 +143,19 @@ class ListingTest {
         troupe.start("n1");
         troupe.pass(20);
 
-        assertThat(listed("n1", Count.Word.QUORUM)).isEqualTo(KEYS);
+        assertThat(listed("n1", ReplicaCount.Word.QUORUM)).isEqualTo(KEYS);
     }
 
     private void copiesAre(int n) {
         BucketProperties properties =
                 new BucketProperties(
                         n,
-                        Count.Word.ONE,
-                        Count.Word.ONE,
+                        ReplicaCount.Word.ONE,
+                        ReplicaCount.Word.ONE,
                         Quorum.Kind.SLOPPY,
                         BucketProperties.Conflict.SIBLINGS);
-        AgreedState agreed =
-                new AgreedState(
+        ClusterMetadata agreed =
+                new ClusterMetadata(
                         troupe.membership(),
                         new TreeMap<>(),
                         new TreeMap<>(Map.of("b", properties)));
@@ -152,12 +167,13 @@ class ListingTest {
     @Test
     void aListingThatFailsNamesHowManyReplicasThereAreAndWhichAreMissing() {
         copiesAre(5);
-        troupe.onArrival(
-                (to, message) -> to.value().equals("n1") || !(message instanceof Request.ListKeys));
+        troupe.onArrival((to, message) ->
+                to.value().equals("n1") || !(message instanceof PeerRequest.ListKeys));
         List<ListOutcome> outcomes = new ArrayList<>();
         troupe.node("n1")
                 .list(
-                        new ListRequest("b", new byte[0], null, 10, Count.Word.ALL, TIMEOUT_NANOS),
+                        new ListRequest(
+                                "b", new byte[0], null, 10, ReplicaCount.Word.ALL, TIMEOUT_NANOS),
                         outcomes::add);
         troupe.pass(6_000);
 
@@ -175,8 +191,11 @@ class ListingTest {
         copiesAre(1);
         for (int i = 0; i < KEYS.size(); i++) {
             Key key = KEYS.get(i);
-            String holder = Troupe.primaries(troupe.membership().ring(), key, 1).getFirst().value();
-            troupe.store(holder, key, Stage.written(i + 1), 1);
+            String holder =
+                    ScriptedCluster.primaries(troupe.membership().ring(), key, 1)
+                            .getFirst()
+                            .value();
+            troupe.store(holder, key, ShardFixture.written(i + 1), 1);
         }
 
         for (String node : NODES) {
@@ -202,6 +221,6 @@ class ListingTest {
         troupe.shard("n1").rejectReads(() -> true);
 
         assertThat(listed("n1", null)).isEqualTo(KEYS);
-        assertThat(listed("n2", Count.Word.QUORUM)).isEqualTo(KEYS);
+        assertThat(listed("n2", ReplicaCount.Word.QUORUM)).isEqualTo(KEYS);
     }
 }

@@ -3,27 +3,27 @@ package coterie.replication.request;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.Shard;
-import coterie.replication.Stage;
-import coterie.replication.agreed.AgreedState;
-import coterie.replication.api.Count;
+import coterie.replication.ShardFixture;
+import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.message.Reply;
-import coterie.replication.message.Reply.Reason;
-import coterie.replication.message.Request;
+import coterie.replication.message.PeerReply;
+import coterie.replication.message.PeerReply.Reason;
+import coterie.replication.message.PeerRequest;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import coterie.ring.RingChange;
-import coterie.ring.Verdict;
-import coterie.storage.Drop;
-import coterie.storage.Expected;
-import coterie.storage.Held;
-import coterie.storage.OwedChange;
+import coterie.ring.RingChangeResult;
+import coterie.storage.DropRecord;
+import coterie.storage.ExpectedVersion;
+import coterie.storage.PendingRepairChange;
+import coterie.storage.RecordLookup;
 import coterie.storage.SharedRecord;
 import coterie.storage.StorageEngine;
 import coterie.storage.version.Content;
@@ -40,9 +40,9 @@ class RequestsAcrossEpochsTest {
 
     private static final NodeId JOINER = new NodeId("n5");
     private static final long TIMEOUT_NANOS = 5_000_000_000L;
-    private static final Count ALL = Count.Word.ALL;
+    private static final ReplicaCount ALL = ReplicaCount.Word.ALL;
 
-    private final Stage stage = new Stage(4, 32);
+    private final ShardFixture stage = new ShardFixture(4, 32);
     private final Shard shard = stage.one().shard();
     private final Membership begun = begun(shard.context().rings().agreed().membership());
     private final Membership switched = begun.advanced();
@@ -52,21 +52,21 @@ class RequestsAcrossEpochsTest {
     private final List<ReadOutcome> read = new ArrayList<>();
 
     private static Membership begun(Membership before) {
-        Verdict verdict = before.propose(new RingChange.Join(Member.of(JOINER)), 3);
-        return ((Verdict.Accepted) verdict).next();
+        RingChangeResult verdict = before.propose(new RingChange.Join(Member.of(JOINER)), 3);
+        return ((RingChangeResult.Accepted) verdict).next();
     }
 
     /** n1 and n2 are among its primaries before and after, n5 only after. */
     private Key movingKey() {
         return IntStream.range(0, 10_000)
-                .mapToObj(Stage::key)
+                .mapToObj(ShardFixture::key)
                 .filter(one -> isMoving(primaries(begun, one), primaries(finished, one)))
                 .findFirst()
                 .orElseThrow();
     }
 
     private static boolean isMoving(List<NodeId> old, List<NodeId> next) {
-        List<NodeId> both = List.of(Stage.ONE, Stage.TWO);
+        List<NodeId> both = List.of(ShardFixture.ONE, ShardFixture.TWO);
         return old.containsAll(both) && next.containsAll(both) && next.contains(JOINER);
     }
 
@@ -84,7 +84,7 @@ class RequestsAcrossEpochsTest {
     }
 
     private void adopt(Membership membership) {
-        shard.adopt(new AgreedState(membership, new TreeMap<>(), new TreeMap<>()));
+        shard.adopt(new ClusterMetadata(membership, new TreeMap<>(), new TreeMap<>()));
         stage.pass(20);
     }
 
@@ -109,13 +109,13 @@ class RequestsAcrossEpochsTest {
         stage.pass(20);
     }
 
-    private List<Request.Replicate> sentTo(NodeId node) {
-        return stage.saidTo(node, Request.Replicate.class);
+    private List<PeerRequest.Replicate> sentTo(NodeId node) {
+        return stage.saidTo(node, PeerRequest.Replicate.class);
     }
 
     private void acknowledges(NodeId node) {
         long id = sentTo(node).getLast().id();
-        shard.take(node, new Reply.Stored(id, shard.context().epoch()));
+        shard.take(node, new PeerReply.Stored(id, shard.context().epoch()));
         stage.pass(20);
     }
 
@@ -138,11 +138,14 @@ class RequestsAcrossEpochsTest {
     @Test
     void aWriteIsStoredAtItsCoordinatorAgainWhenTheRingChanges() {
         StorageEngine engine = stage.one().engine();
-        List<Held> held = new ArrayList<>();
+        List<RecordLookup> held = new ArrayList<>();
         put();
         engine.read(key, held::add);
         engine.update(
-                key, new Drop(Expected.of(key, ((Held.Found) held.getFirst()).record())), _ -> {});
+                key,
+                new DropRecord(
+                        ExpectedVersion.of(key, ((RecordLookup.Found) held.getFirst()).record())),
+                _ -> {});
         stage.pass(20);
         engine.read(key, held::add);
 
@@ -150,7 +153,7 @@ class RequestsAcrossEpochsTest {
 
         engine.read(key, held::add);
         assertThat(held)
-                .extracting(one -> one instanceof Held.Found)
+                .extracting(one -> one instanceof RecordLookup.Found)
                 .containsExactly(true, false, true);
     }
 
@@ -170,8 +173,9 @@ class RequestsAcrossEpochsTest {
     @Test
     void aWriteThatIsRejectedForItsEpochIsSentAgainAsItIsOnceTheRingHasCome() {
         put();
-        Request.Replicate first = sentTo(leaver()).getLast();
-        shard.take(leaver(), new Reply.Refused(first.id(), switched.epoch(), Reason.OTHER_EPOCH));
+        PeerRequest.Replicate first = sentTo(leaver()).getLast();
+        shard.take(
+                leaver(), new PeerReply.Refused(first.id(), switched.epoch(), Reason.OTHER_EPOCH));
         stage.pass(20);
         assertThat(written).as("it is not lost").isEmpty();
         assertThat(sentTo(leaver())).hasSize(1);
@@ -189,9 +193,9 @@ class RequestsAcrossEpochsTest {
     @Test
     void aWriteThatIsRejectedForARingThatHasComeMeanwhileIsSentAgainAtOnce() {
         put();
-        Request.Replicate first = sentTo(leaver()).getLast();
+        PeerRequest.Replicate first = sentTo(leaver()).getLast();
         adopt(begun);
-        shard.take(leaver(), new Reply.Refused(first.id(), begun.epoch(), Reason.OTHER_EPOCH));
+        shard.take(leaver(), new PeerReply.Refused(first.id(), begun.epoch(), Reason.OTHER_EPOCH));
         stage.pass(20);
 
         assertThat(sentTo(leaver())).hasSize(2);
@@ -199,8 +203,8 @@ class RequestsAcrossEpochsTest {
 
     @Test
     void aReadGoesByTheNewRingOnceThatIsInForce() {
-        stage.one().engine().change(new OwedChange.AcknowledgeStart(List.of()), () -> {});
-        stage.two().engine().change(new OwedChange.AcknowledgeStart(List.of()), () -> {});
+        stage.one().engine().change(new PendingRepairChange.AcknowledgeStart(List.of()), () -> {});
+        stage.two().engine().change(new PendingRepairChange.AcknowledgeStart(List.of()), () -> {});
         adopt(begun);
         get();
         assertThat(asked(leaver())).hasSize(1);
@@ -210,7 +214,7 @@ class RequestsAcrossEpochsTest {
         assertThat(asked(JOINER)).hasSize(1);
         shard.take(
                 JOINER,
-                new Reply.HeldReply(
+                new PeerReply.ReadReply(
                         asked(JOINER).getLast().id(),
                         switched.epoch(),
                         new SharedRecord(Siblings.NONE, 0),
@@ -227,23 +231,26 @@ class RequestsAcrossEpochsTest {
         adopt(begun);
         adopt(switched);
         GetRequest request =
-                new GetRequest(key, null, 3, Count.Word.ONE, Quorum.Kind.STRICT, TIMEOUT_NANOS);
+                new GetRequest(
+                        key, null, 3, ReplicaCount.Word.ONE, Quorum.Kind.STRICT, TIMEOUT_NANOS);
         shard.coordinator().get(request, read::add);
         stage.pass(100);
         long id = asked(JOINER).getLast().id();
         shard.take(
-                JOINER, new Reply.HeldReply(id, switched.epoch(), new SharedRecord(held, 3), true));
+                JOINER,
+                new PeerReply.ReadReply(id, switched.epoch(), new SharedRecord(held, 3), true));
     }
 
     @Test
     void aStrictReadOfOneShowsNothingThatWouldGoWithACancelledJoiner() {
-        readFromTheJoinerAlone(Stage.written(1));
+        readFromTheJoinerAlone(ShardFixture.written(1));
         assertThat(read).as("the joiner alone holds it").isEmpty();
 
         stage.pass(20);
 
         assertThat(read).hasSize(1).first().isInstanceOf(ReadOutcome.Read.class);
-        assertThat(sentTo(leaver()).getLast().record().siblings()).isEqualTo(Stage.written(1));
+        assertThat(sentTo(leaver()).getLast().record().siblings())
+                .isEqualTo(ShardFixture.written(1));
     }
 
     @Test
@@ -254,20 +261,20 @@ class RequestsAcrossEpochsTest {
         assertThat(read).hasSize(1).first().isInstanceOf(ReadOutcome.Read.class);
     }
 
-    private List<Request.Read> asked(NodeId node) {
-        return stage.saidTo(node, Request.Read.class);
+    private List<PeerRequest.Read> asked(NodeId node) {
+        return stage.saidTo(node, PeerRequest.Read.class);
     }
 
     @Test
     void aWriteOfAClusterThatIsSmallerThanNAsksForAllTheSame() {
-        Stage small = new Stage(2, 8);
+        ShardFixture small = new ShardFixture(2, 8);
         List<WriteOutcome> outcomes = new ArrayList<>();
         small.one()
                 .shard()
                 .coordinator()
                 .put(
                         new PutRequest(
-                                Stage.key(1),
+                                ShardFixture.key(1),
                                 new Content("t", new byte[1]),
                                 null,
                                 null,
@@ -278,7 +285,7 @@ class RequestsAcrossEpochsTest {
         small.pass(100);
 
         assertThat(outcomes).first().isInstanceOf(WriteOutcome.Written.class);
-        assertThat(small.said(Stage.ONE, Request.Replicate.class))
+        assertThat(small.said(ShardFixture.ONE, PeerRequest.Replicate.class))
                 .first()
                 .extracting(replicate -> replicate.record().copies())
                 .as("the default n, so that a third member comes to hold it")

@@ -3,26 +3,26 @@ package coterie.replication.request;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.Troupe;
-import coterie.replication.agreed.AgreedCodec;
-import coterie.replication.agreed.AgreedState;
+import coterie.replication.ScriptedCluster;
+import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.agreed.Command;
+import coterie.replication.agreed.MetadataCodec;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.BucketProperties.Conflict;
-import coterie.replication.api.CopyCounts;
-import coterie.replication.api.Count;
 import coterie.replication.api.Failure;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum.Kind;
-import coterie.replication.api.QuorumTerms;
+import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.ReplicaCount;
+import coterie.replication.api.ReplicationFactors;
 import coterie.replication.api.WriteOutcome;
+import coterie.replication.message.PeerRequest;
 import coterie.replication.message.RepairRequest;
-import coterie.replication.message.Request;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
-import coterie.storage.Held;
+import coterie.storage.RecordLookup;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
@@ -41,9 +41,11 @@ class SessionTest {
     private static final Key KEY = Key.of("b", new byte[] {'k'});
     private static final long TIMEOUT_NANOS = 200_000_000;
 
-    private final Troupe troupe = new Troupe(5, 4);
+    private final ScriptedCluster troupe = new ScriptedCluster(5, 4);
     private final List<String> places =
-            Troupe.list(troupe.membership().ring(), KEY).stream().map(NodeId::value).toList();
+            ScriptedCluster.list(troupe.membership().ring(), KEY).stream()
+                    .map(NodeId::value)
+                    .toList();
 
     @BeforeEach
     void allRunThisVersionAndNoHintArrives() {
@@ -55,9 +57,9 @@ class SessionTest {
     /** From now on no write reaches the nodes in these places. */
     private void miss(Integer... missing) {
         troupe.onArrival((to, message) ->
-                !(message instanceof Request.Deliver
+                !(message instanceof PeerRequest.Deliver
                         || message instanceof RepairRequest
-                        || (message instanceof Request.Replicate
+                        || (message instanceof PeerRequest.Replicate
                                 && List.of(missing).contains(places.indexOf(to.value())))));
     }
 
@@ -66,7 +68,11 @@ class SessionTest {
                 new Command.SetBucket(
                         "b",
                         new BucketProperties(
-                                n, Count.Word.QUORUM, Count.Word.QUORUM, Kind.SLOPPY, conflict),
+                                n,
+                                ReplicaCount.Word.QUORUM,
+                                ReplicaCount.Word.QUORUM,
+                                Kind.SLOPPY,
+                                conflict),
                         forgets));
         troupe.pass(1);
     }
@@ -157,38 +163,39 @@ class SessionTest {
         set(1, Conflict.SIBLINGS, false);
         write(4, put("one", Kind.STRICT));
         assertThat(read(4, Kind.STRICT)).containsExactly("one");
-        assertThat(troupe.held(places.get(1), KEY)).isNotInstanceOf(Held.Found.class);
+        assertThat(troupe.held(places.get(1), KEY)).isNotInstanceOf(RecordLookup.Found.class);
 
         write(4, put("two", Kind.SESSION).having(CausalContext.EMPTY, null));
 
-        assertThat(((Held.Found) troupe.held(places.get(1), KEY)).record().copies()).isEqualTo(3);
+        assertThat(((RecordLookup.Found) troupe.held(places.get(1), KEY)).record().copies())
+                .isEqualTo(3);
     }
 
     @Test
     void theEarlierNIsStoredOnlyOnceAllMembersKnowOfIt() throws MalformedException {
         set(5, Conflict.SIBLINGS, false);
         set(2, Conflict.SIBLINGS, false);
-        AgreedState agreed = troupe.node("n1").agreed();
-        BucketProperties two = agreed.bucket("b").after(CopyCounts.NONE);
-        AgreedState mixed =
-                AgreedState.initial(troupe.membership().ring())
+        ClusterMetadata agreed = troupe.node("n1").agreed();
+        BucketProperties two = agreed.bucket("b").after(ReplicationFactors.NONE);
+        ClusterMetadata mixed =
+                ClusterMetadata.initial(troupe.membership().ring())
                         .apply(new Command.SetBucket("b", two))
                         .state();
         Command forget = new Command.SetBucket("b", two, true);
 
         assertThat(
-                        AgreedCodec.decodeState(AgreedCodec.encode(agreed))
+                        MetadataCodec.decodeState(MetadataCodec.encode(agreed))
                                 .bucket("b")
                                 .earlierN()
                                 .values())
                 .containsExactly(3, 5);
         assertThat(mixed.bucket("b")).isEqualTo(two);
-        assertThat(AgreedCodec.decodeCommand(AgreedCodec.encode(forget))).isEqualTo(forget);
+        assertThat(MetadataCodec.decodeCommand(MetadataCodec.encode(forget))).isEqualTo(forget);
     }
 
     @Test
     void aSessionWaitsUntilChangesOfNAreRemembered() {
-        Troupe mixed = new Troupe(3, 4);
+        ScriptedCluster mixed = new ScriptedCluster(3, 4);
         List<WriteOutcome> outcomes = new ArrayList<>();
         mixed.pass(2_000);
         mixed.node("n1").put(put("early", Kind.SESSION), outcomes::add);
@@ -206,11 +213,20 @@ class SessionTest {
     void anExplicitCountHoldsAmongFewMembersAndBecomesAMajorityAmongMore() {
         BucketProperties seven =
                 new BucketProperties(
-                        7, Count.Word.ONE, Count.Word.ONE, Kind.SLOPPY, Conflict.SIBLINGS);
-        QuorumTerms terms =
+                        7,
+                        ReplicaCount.Word.ONE,
+                        ReplicaCount.Word.ONE,
+                        Kind.SLOPPY,
+                        Conflict.SIBLINGS);
+        QuorumSpec terms =
                 Objects.requireNonNull(
-                        QuorumTerms.settle(
-                                null, new Count.Exactly(3), Kind.SESSION, seven.w(), seven, 3));
+                        QuorumSpec.settle(
+                                null,
+                                new ReplicaCount.Exactly(3),
+                                Kind.SESSION,
+                                seven.w(),
+                                seven,
+                                3));
 
         assertThat(terms.among(3).required()).isEqualTo(3);
         assertThat(terms.among(7).required()).isEqualTo(4);

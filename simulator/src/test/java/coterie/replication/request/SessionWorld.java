@@ -3,20 +3,20 @@ package coterie.replication.request;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.Troupe;
+import coterie.replication.ScriptedCluster;
 import coterie.replication.agreed.Command;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.BucketProperties.Conflict;
-import coterie.replication.api.Count;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.message.Message;
+import coterie.replication.message.PeerReply;
+import coterie.replication.message.PeerRequest;
 import coterie.replication.message.RepairRequest;
-import coterie.replication.message.Reply;
-import coterie.replication.message.Request;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -61,7 +61,7 @@ final class SessionWorld {
     private static final int REQUESTS = 150;
     private static final int TIMEOUT_MILLIS = 60;
 
-    private final Troupe troupe = new Troupe(NODES.size(), 4);
+    private final ScriptedCluster troupe = new ScriptedCluster(NODES.size(), 4);
     private final SessionHistory history = new SessionHistory();
     private final SplittableRandom random;
     private final Mistake mistake;
@@ -110,7 +110,11 @@ final class SessionWorld {
         for (Conflict conflict : Conflict.values()) {
             BucketProperties weak =
                     new BucketProperties(
-                            n, Count.Word.ONE, Count.Word.ONE, Quorum.Kind.SLOPPY, conflict);
+                            n,
+                            ReplicaCount.Word.ONE,
+                            ReplicaCount.Word.ONE,
+                            Quorum.Kind.SLOPPY,
+                            conflict);
             troupe.agree(
                     new Command.SetBucket(conflict.name(), weak, mistake == Mistake.N_DIFFERS));
         }
@@ -173,21 +177,22 @@ final class SessionWorld {
     private boolean arrives(NodeId to, Message message) {
         boolean isLost = random.nextInt(5) == 0;
         return switch (message) {
-            case Request.Replicate replicate -> {
+            case PeerRequest.Replicate replicate -> {
                 if (isAcknowledgedAtOnce(isLost) && !troupe.senderOf(message).equals(to)) {
                     troupe.node(troupe.senderOf(message).value())
-                            .received(to, new Reply.Stored(replicate.id(), replicate.epoch()));
+                            .received(to, new PeerReply.Stored(replicate.id(), replicate.epoch()));
                 }
                 yield !isLost && !(isReading && mistake == Mistake.NO_WRITE_BACK);
             }
-            case Reply.HeldReply held when mistake == Mistake.UNVERIFIED_COUNTS -> {
+            case PeerReply.ReadReply held when mistake == Mistake.UNVERIFIED_COUNTS -> {
                 troupe.node(to.value())
                         .received(
                                 troupe.senderOf(message),
-                                new Reply.HeldReply(held.id(), held.epoch(), held.record(), true));
+                                new PeerReply.ReadReply(
+                                        held.id(), held.epoch(), held.record(), true));
                 yield false;
             }
-            case Request.Deliver _, RepairRequest<?> _ -> repairs;
+            case PeerRequest.Deliver _, RepairRequest<?> _ -> repairs;
             default -> true;
         };
     }
@@ -217,7 +222,7 @@ final class SessionWorld {
 
     private void read(int session, int key) {
         Quorum.Kind kind = kind(Mistake.READS_FEW, Mistake.STAND_INS_READ);
-        Count r = kind == Quorum.Kind.SLOPPY ? Count.Word.QUORUM : null;
+        ReplicaCount r = kind == Quorum.Kind.SLOPPY ? ReplicaCount.Word.QUORUM : null;
         List<ReadOutcome> outcomes = new ArrayList<>();
         troupe.node(anyNode())
                 .get(
@@ -248,13 +253,13 @@ final class SessionWorld {
                         ? Tombstone.TOMBSTONE
                         : new Content(
                                 "text/plain", Integer.toString(write.number()).getBytes(UTF_8));
-        Count w = kind == Quorum.Kind.SLOPPY ? Count.Word.QUORUM : null;
+        ReplicaCount w = kind == Quorum.Kind.SLOPPY ? ReplicaCount.Word.QUORUM : null;
         PutRequest request =
                 new PutRequest(
                         key(key), value, null, null, w, kind, TIMEOUT_MILLIS * VirtualTime.MILLI);
         String node = anyNode();
         if (mistake == Mistake.WRITES_UNSEEN && isDelete) {
-            node = Troupe.list(troupe.membership().ring(), key(key)).getFirst().value();
+            node = ScriptedCluster.list(troupe.membership().ring(), key(key)).getFirst().value();
             request = request.having(troupe.held(node, key(key)).siblings().context(), null);
         }
         List<WriteOutcome> outcomes = new ArrayList<>();

@@ -3,30 +3,30 @@ package coterie.replication.request;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.Shard;
-import coterie.replication.Stage;
-import coterie.replication.agreed.AgreedState;
-import coterie.replication.api.Count;
+import coterie.replication.ShardFixture;
+import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.api.Failure;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.hint.HintDelivery;
-import coterie.replication.message.Reply;
-import coterie.replication.message.Reply.Reason;
-import coterie.replication.message.Request;
+import coterie.replication.message.PeerReply;
+import coterie.replication.message.PeerReply.Reason;
+import coterie.replication.message.PeerRequest;
 import coterie.replication.shard.Latencies;
 import coterie.ring.Key;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import coterie.ring.PreferenceList;
 import coterie.ring.RingChange;
+import coterie.ring.RingChangeResult;
 import coterie.ring.Target;
-import coterie.ring.Verdict;
 import coterie.simulator.VirtualTime;
 import coterie.storage.CoordinatedWrite;
-import coterie.storage.OwedChange;
+import coterie.storage.PendingRepairChange;
 import coterie.storage.SharedRecord;
 import coterie.storage.SiblingLimits;
 import coterie.storage.Slot;
@@ -51,7 +51,7 @@ class SloppyRequestTest {
     private static final long TIMEOUT_NANOS = 5_000_000_000L;
     private static final long TIMEOUT_MILLIS = Latencies.MAX_SILENCE_NANOS / VirtualTime.MILLI + 10;
 
-    private final Stage stage = new Stage(6, 64);
+    private final ShardFixture stage = new ShardFixture(6, 64);
     private final Shard shard = stage.one().shard();
     private final Membership before = shard.context().rings().agreed().membership();
     private final Key key = castingKey();
@@ -65,12 +65,12 @@ class SloppyRequestTest {
     /** By whose list the first fallback becomes a primary when the last of the primaries leaves. */
     private Key castingKey() {
         return IntStream.range(0, 10_000)
-                .mapToObj(Stage::key)
-                .filter(one -> list(before, one).isPrimary(Stage.ONE))
+                .mapToObj(ShardFixture::key)
+                .filter(one -> list(before, one).isPrimary(ShardFixture.ONE))
                 .filter(one -> {
                     List<NodeId> fallbacks = list(before, one).fallbacks();
                     PreferenceList next = list(switched(others(one).getLast()), one);
-                    return next.isPrimary(Stage.ONE)
+                    return next.isPrimary(ShardFixture.ONE)
                             && next.isPrimary(others(one).getFirst())
                             && next.isPrimary(fallbacks.getFirst())
                             && next.fallbacks().equals(fallbacks.subList(1, 3));
@@ -80,17 +80,19 @@ class SloppyRequestTest {
     }
 
     private List<NodeId> others(Key one) {
-        return list(before, one).primaries().stream().filter(n -> !n.equals(Stage.ONE)).toList();
+        return list(before, one).primaries().stream()
+                .filter(n -> !n.equals(ShardFixture.ONE))
+                .toList();
     }
 
     @BeforeEach
     void begin() {
         stage.distort(_ -> null);
-        stage.one().engine().change(new OwedChange.AcknowledgeStart(List.of()), () -> {});
+        stage.one().engine().change(new PendingRepairChange.AcknowledgeStart(List.of()), () -> {});
         stage.pass(20);
     }
 
-    private void reads(Count count, @Nullable CausalContext atLeast) {
+    private void reads(ReplicaCount count, @Nullable CausalContext atLeast) {
         GetRequest request =
                 new GetRequest(key, atLeast, 3, count, Quorum.Kind.SLOPPY, TIMEOUT_NANOS);
         shard.coordinator().get(request, read::add);
@@ -98,7 +100,7 @@ class SloppyRequestTest {
     }
 
     private void readsFromAll() {
-        reads(Count.Word.ALL, null);
+        reads(ReplicaCount.Word.ALL, null);
     }
 
     private static PreferenceList list(Membership membership, Key key) {
@@ -109,7 +111,8 @@ class SloppyRequestTest {
     }
 
     private Membership begun(NodeId node) {
-        return ((Verdict.Accepted) before.propose(new RingChange.Leave(node, true), 3)).next();
+        return ((RingChangeResult.Accepted) before.propose(new RingChange.Leave(node, true), 3))
+                .next();
     }
 
     private Membership switched(NodeId node) {
@@ -118,15 +121,15 @@ class SloppyRequestTest {
 
     private void leaves() {
         for (Membership membership : List.of(begun(leaver), switched(leaver))) {
-            shard.adopt(new AgreedState(membership, new TreeMap<>(), new TreeMap<>()));
+            shard.adopt(new ClusterMetadata(membership, new TreeMap<>(), new TreeMap<>()));
             stage.pass(20);
         }
     }
 
     /** What the node was asked last, once by the ring in force. */
-    private Request.Read asked(NodeId node) {
-        List<Request.Read> requests =
-                stage.saidTo(node, Request.Read.class).stream()
+    private PeerRequest.Read asked(NodeId node) {
+        List<PeerRequest.Read> requests =
+                stage.saidTo(node, PeerRequest.Read.class).stream()
                         .filter(read -> read.epoch().equals(shard.context().epoch()))
                         .toList();
         assertThat(requests).as("asked of %s", node).hasSize(1);
@@ -145,7 +148,7 @@ class SloppyRequestTest {
         long id = asked(node).id();
         shard.take(
                 node,
-                new Reply.HeldReply(
+                new PeerReply.ReadReply(
                         id, shard.context().epoch(), new SharedRecord(siblings, 0), verified));
         stage.pass(20);
     }
@@ -153,7 +156,7 @@ class SloppyRequestTest {
     private void fails(NodeId node) {
         shard.take(
                 node,
-                new Reply.Refused(
+                new PeerReply.Refused(
                         asked(node).id(), shard.context().epoch(), Reason.STORAGE_FAILED));
         stage.pass(20);
     }
@@ -172,14 +175,19 @@ class SloppyRequestTest {
     void aStrictReadFailsAtOnceWhereNoReplicaIsConnected() {
         Key elsewhere =
                 IntStream.range(0, 10_000)
-                        .mapToObj(Stage::key)
-                        .filter(one -> !list(before, one).isPrimary(Stage.ONE))
+                        .mapToObj(ShardFixture::key)
+                        .filter(one -> !list(before, one).isPrimary(ShardFixture.ONE))
                         .findFirst()
                         .orElseThrow();
         list(before, elsewhere).primaries().forEach(shard::disconnected);
         GetRequest request =
                 new GetRequest(
-                        elsewhere, null, 3, Count.Word.ONE, Quorum.Kind.STRICT, TIMEOUT_NANOS);
+                        elsewhere,
+                        null,
+                        3,
+                        ReplicaCount.Word.ONE,
+                        Quorum.Kind.STRICT,
+                        TIMEOUT_NANOS);
         shard.coordinator().get(request, read::add);
         stage.pass(20);
 
@@ -188,15 +196,17 @@ class SloppyRequestTest {
 
     /** Who is asked beside this node, by a read whose answer comes long before a hedge. */
     private NodeId readsFromTwo(boolean verified) {
-        int earlier = stage.saidTo(stayer, Request.Read.class).size();
+        int earlier = stage.saidTo(stayer, PeerRequest.Read.class).size();
         GetRequest request =
-                new GetRequest(key, null, 3, Count.Word.QUORUM, Quorum.Kind.SLOPPY, TIMEOUT_NANOS);
+                new GetRequest(
+                        key, null, 3, ReplicaCount.Word.QUORUM, Quorum.Kind.SLOPPY, TIMEOUT_NANOS);
         shard.coordinator().get(request, read::add);
         stage.pass(2);
-        NodeId node = stage.saidTo(stayer, Request.Read.class).size() > earlier ? stayer : leaver;
-        long id = stage.saidTo(node, Request.Read.class).getLast().id();
+        NodeId node =
+                stage.saidTo(stayer, PeerRequest.Read.class).size() > earlier ? stayer : leaver;
+        long id = stage.saidTo(node, PeerRequest.Read.class).getLast().id();
         SharedRecord nothing = new SharedRecord(Siblings.NONE, 0);
-        shard.take(node, new Reply.HeldReply(id, shard.context().epoch(), nothing, verified));
+        shard.take(node, new PeerReply.ReadReply(id, shard.context().epoch(), nothing, verified));
         stage.pass(2);
         return node;
     }
@@ -213,9 +223,9 @@ class SloppyRequestTest {
         stage.pass(50);
         new HintDelivery(shard.context()).start();
         stage.pass(1);
-        long id = stage.saidTo(quickest, Request.Deliver.class).getFirst().id();
+        long id = stage.saidTo(quickest, PeerRequest.Deliver.class).getFirst().id();
 
-        shard.take(quickest, new Reply.Delivered(id, shard.context().epoch(), 0));
+        shard.take(quickest, new PeerReply.Delivered(id, shard.context().epoch(), 0));
 
         assertThat(readsFromTwo(true)).isNotEqualTo(quickest);
         stage.pass(1_000);
@@ -246,7 +256,7 @@ class SloppyRequestTest {
 
         answers(stayer);
 
-        restsOn(primary(Stage.ONE), primary(fallback), primary(stayer));
+        restsOn(primary(ShardFixture.ONE), primary(fallback), primary(stayer));
     }
 
     @Test
@@ -263,8 +273,8 @@ class SloppyRequestTest {
 
     @Test
     void aReadWaitsBeyondItsQuorumForWhatItsClientHasSeen() {
-        Siblings seen = Stage.written(1);
-        reads(Count.Word.ONE, seen.context());
+        Siblings seen = ShardFixture.written(1);
+        reads(ReplicaCount.Word.ONE, seen.context());
         answers(stayer);
         assertThat(read).isEmpty();
 
@@ -276,13 +286,13 @@ class SloppyRequestTest {
 
     @Test
     void aKeyOfWhichNoPrimaryHasEverHeardNeedsNoContext() {
-        reads(Count.Word.ONE, Stage.written(1).context());
+        reads(ReplicaCount.Word.ONE, ShardFixture.written(1).context());
         answers(stayer);
         assertThat(read).isEmpty();
 
         answers(leaver);
 
-        restsOn(primary(Stage.ONE), primary(stayer), primary(leaver));
+        restsOn(primary(ShardFixture.ONE), primary(stayer), primary(leaver));
     }
 
     @Test
@@ -297,19 +307,19 @@ class SloppyRequestTest {
 
         answers(stayer);
 
-        restsOn(primary(Stage.ONE), primary(leaver), primary(stayer));
+        restsOn(primary(ShardFixture.ONE), primary(leaver), primary(stayer));
     }
 
     @Test
     void aSilentPrimaryIsNotWaitedForWhereOthersSufficeThoughTheyAreNotSure() {
-        reads(Count.Word.QUORUM, null);
+        reads(ReplicaCount.Word.QUORUM, null);
         stage.pass(TIMEOUT_MILLIS);
         answers(leaver, false);
         fails(fallback);
         fails(second);
         fails(third);
 
-        restsOn(primary(Stage.ONE), primary(leaver));
+        restsOn(primary(ShardFixture.ONE), primary(leaver));
     }
 
     @Test
@@ -323,25 +333,25 @@ class SloppyRequestTest {
                                 new Content("t", new byte[1]),
                                 null,
                                 3,
-                                Count.Word.ALL,
+                                ReplicaCount.Word.ALL,
                                 Quorum.Kind.SLOPPY,
                                 TIMEOUT_NANOS),
                         written::add);
-        shard.adopt(new AgreedState(begun(leaver), new TreeMap<>(), new TreeMap<>()));
+        shard.adopt(new ClusterMetadata(begun(leaver), new TreeMap<>(), new TreeMap<>()));
         stage.pass(20);
 
-        assertThat(stage.saidTo(fallback, Request.Replicate.class))
+        assertThat(stage.saidTo(fallback, PeerRequest.Replicate.class))
                 .singleElement()
-                .extracting(Request.Replicate::hintFor)
+                .extracting(PeerRequest.Replicate::hintFor)
                 .isNull();
-        assertThat(stage.saidTo(second, Request.Replicate.class))
+        assertThat(stage.saidTo(second, PeerRequest.Replicate.class))
                 .singleElement()
-                .extracting(Request.Replicate::hintFor)
+                .extracting(PeerRequest.Replicate::hintFor)
                 .isEqualTo(stayer);
         for (NodeId node : List.of(leaver, fallback, second)) {
             assertThat(written).isEmpty();
-            long id = stage.saidTo(node, Request.Replicate.class).getFirst().id();
-            shard.take(node, new Reply.Stored(id, shard.context().epoch()));
+            long id = stage.saidTo(node, PeerRequest.Replicate.class).getFirst().id();
+            shard.take(node, new PeerReply.Stored(id, shard.context().epoch()));
             stage.pass(20);
         }
         assertThat(written).singleElement().isInstanceOf(WriteOutcome.Written.class);
@@ -349,7 +359,7 @@ class SloppyRequestTest {
 
     /** This node has no record, the other primaries are slow, and a fallback has none either. */
     private void anEmptyFallbackRespondsFirst() {
-        reads(Count.Word.QUORUM, null);
+        reads(ReplicaCount.Word.QUORUM, null);
         stage.pass(TIMEOUT_MILLIS);
         answers(fallback);
         assertThat(read).isEmpty();
@@ -359,19 +369,20 @@ class SloppyRequestTest {
     void anEmptyFallbackDoesNotDecideAReadWhileAReachablePrimaryMayRespond() {
         anEmptyFallbackRespondsFirst();
 
-        answers(leaver, Stage.written(1), true);
-        answers(stayer, Stage.written(1), true);
+        answers(leaver, ShardFixture.written(1), true);
+        answers(stayer, ShardFixture.written(1), true);
 
-        assertThat(((ReadOutcome.Read) read.getFirst()).siblings()).isEqualTo(Stage.written(1));
+        assertThat(((ReadOutcome.Read) read.getFirst()).siblings())
+                .isEqualTo(ShardFixture.written(1));
     }
 
     /** The planted fault: the fallback passes for informed, so its "not found" wins. */
     @Test
     void anEmptyFallbackThatClaimsAContextDecidesTheRead() {
-        reads(Count.Word.QUORUM, null);
+        reads(ReplicaCount.Word.QUORUM, null);
         stage.pass(TIMEOUT_MILLIS);
 
-        answers(fallback, Siblings.of(Stage.written(1).context(), List.of()), true);
+        answers(fallback, Siblings.of(ShardFixture.written(1).context(), List.of()), true);
 
         assertThat(((ReadOutcome.Read) read.getFirst()).siblings().values()).isEmpty();
     }
@@ -399,12 +410,13 @@ class SloppyRequestTest {
 
     @Test
     void aFallbackThatHasTheValueCountsAtOnce() {
-        reads(Count.Word.QUORUM, null);
+        reads(ReplicaCount.Word.QUORUM, null);
         stage.pass(TIMEOUT_MILLIS);
 
-        answers(fallback, Stage.written(1), true);
+        answers(fallback, ShardFixture.written(1), true);
 
-        assertThat(((ReadOutcome.Read) read.getFirst()).siblings()).isEqualTo(Stage.written(1));
+        assertThat(((ReadOutcome.Read) read.getFirst()).siblings())
+                .isEqualTo(ShardFixture.written(1));
     }
 
     @Test
@@ -419,17 +431,17 @@ class SloppyRequestTest {
                                 value,
                                 null,
                                 3,
-                                Count.Word.QUORUM,
+                                ReplicaCount.Word.QUORUM,
                                 Quorum.Kind.STRICT,
                                 TIMEOUT_NANOS),
                         written::add);
         stage.pass(1_000);
-        assertThat(stage.saidTo(stayer, Request.Replicate.class)).isEmpty();
+        assertThat(stage.saidTo(stayer, PeerRequest.Replicate.class)).isEmpty();
 
         stage.congest(false);
         stage.pass(20);
-        long id = stage.saidTo(stayer, Request.Replicate.class).getFirst().id();
-        shard.take(stayer, new Reply.Stored(id, shard.context().epoch()));
+        long id = stage.saidTo(stayer, PeerRequest.Replicate.class).getFirst().id();
+        shard.take(stayer, new PeerReply.Stored(id, shard.context().epoch()));
         stage.pass(20);
 
         assertThat(written).singleElement().isInstanceOf(WriteOutcome.Written.class);

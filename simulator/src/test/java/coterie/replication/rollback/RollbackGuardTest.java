@@ -3,9 +3,9 @@ package coterie.replication.rollback;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.message.Message;
-import coterie.replication.message.Position;
-import coterie.replication.message.Remember;
-import coterie.replication.message.Remembered;
+import coterie.replication.message.PositionReport;
+import coterie.replication.message.WitnessReply;
+import coterie.replication.message.WitnessRequest;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.simulator.FakeEnvironment;
@@ -59,14 +59,14 @@ class RollbackGuardTest {
         }
     }
 
-    private RollbackGuard started(Lives found) {
+    private RollbackGuard started(RunHistory found) {
         FakeEnvironment environment =
                 new FakeEnvironment(
                         new VirtualTime(),
                         new SplittableRandom(1),
                         (_, message) -> said.add(message));
-        Memory memory =
-                new Memory(
+        RollbackInputs memory =
+                new RollbackInputs(
                         SELF,
                         found,
                         1,
@@ -82,29 +82,29 @@ class RollbackGuardTest {
         return guard;
     }
 
-    private Lives saved() throws MalformedException {
+    private RunHistory saved() throws MalformedException {
         while (!unsaved.isEmpty()) {
             unsaved.removeFirst().run();
         }
-        return Lives.decode(disk);
+        return RunHistory.decode(disk);
     }
 
-    private static Remember life(long name, long marks) {
-        return new Remember(
+    private static WitnessRequest life(long name, long marks) {
+        return new WitnessRequest(
                 Epoch.FIRST, name, marks, 0, name == SELF ? VirtualTime.WALL_MILLIS : 0);
     }
 
-    private static Remember request() {
+    private static WitnessRequest request() {
         return life(0, 0);
     }
 
-    private static Remembered remembered(long name, long marks) {
-        return new Remembered(Epoch.FIRST, name, marks, 0, 0);
+    private static WitnessReply remembered(long name, long marks) {
+        return new WitnessReply(Epoch.FIRST, name, marks, 0, 0);
     }
 
     @Test
     void aNodeWhoseDiskIsFullSaysWhatItRemembers() {
-        RollbackGuard guard = started(Lives.NONE.with(PEER, new Life(5, 3, 0, 0)));
+        RollbackGuard guard = started(RunHistory.NONE.with(PEER, new ProcessRun(5, 3, 0, 0)));
 
         guard.received(PEER, request());
 
@@ -113,7 +113,7 @@ class RollbackGuardTest {
 
     @Test
     void aNodeWhoseDiskIsFullAsksWhatIsRememberedOfIt() {
-        RollbackGuard guard = started(Lives.NONE);
+        RollbackGuard guard = started(RunHistory.NONE);
 
         guard.connected(PEER);
         guard.received(PEER, remembered(5, 3));
@@ -124,39 +124,42 @@ class RollbackGuardTest {
 
     @Test
     void whatItIsToldIsAcknowledgedOnceItIsOnDisk() throws MalformedException {
-        RollbackGuard guard = started(Lives.NONE);
+        RollbackGuard guard = started(RunHistory.NONE);
 
         guard.received(PEER, life(5, 0));
         assertThat(said).isEmpty();
 
-        assertThat(saved().of(PEER)).isEqualTo(new Life(5, 0, 0, 0));
+        assertThat(saved().of(PEER)).isEqualTo(new ProcessRun(5, 0, 0, 0));
         assertThat(said).containsExactly(remembered(5, 0));
     }
 
     @Test
     void aMarkIsWrittenDownAtOnceSoThatARestartDoesNotLoseIt() throws MalformedException {
-        RollbackGuard guard = started(Lives.NONE.with(PEER, new Life(5, 0, 0, 0)));
+        RollbackGuard guard = started(RunHistory.NONE.with(PEER, new ProcessRun(5, 0, 0, 0)));
         saved();
 
         guard.received(PEER, life(5, 1));
 
-        assertThat(saved().of(PEER)).isEqualTo(new Life(5, 1, 0, 0));
+        assertThat(saved().of(PEER)).isEqualTo(new ProcessRun(5, 1, 0, 0));
     }
 
     @Test
     void aLateWordOfAnEarlierLifeDoesNotHideTheLastOne() throws MalformedException {
-        RollbackGuard guard = started(Lives.NONE.with(PEER, new Life(5, 8, 0, 0)));
+        RollbackGuard guard = started(RunHistory.NONE.with(PEER, new ProcessRun(5, 8, 0, 0)));
 
         guard.received(PEER, life(6, 0));
         guard.received(PEER, life(5, 9));
 
-        assertThat(saved().of(PEER)).isEqualTo(new Life(6, 0, 0, 0));
+        assertThat(saved().of(PEER)).isEqualTo(new ProcessRun(6, 0, 0, 0));
     }
 
     @Test
     void marksOfALaterLifeDoNotMakeUpForThoseThatAnEarlierOneLacks() {
         RollbackGuard guard =
-                started(Lives.NONE.with(new Life(5, 2, 0, 0)).with(new Life(6, 9, 0, 0)));
+                started(
+                        RunHistory.NONE
+                                .with(new ProcessRun(5, 2, 0, 0))
+                                .with(new ProcessRun(6, 9, 0, 0)));
 
         guard.received(PEER, remembered(5, 3));
 
@@ -165,13 +168,13 @@ class RollbackGuardTest {
 
     @Test
     void whatWasDealtWithIsNotFoundOutAgain() throws MalformedException {
-        RollbackGuard guard = started(Lives.NONE.with(new Life(5, 2, 0, 0)));
+        RollbackGuard guard = started(RunHistory.NONE.with(new ProcessRun(5, 2, 0, 0)));
         guard.received(PEER, remembered(5, 3));
-        assertThat(saved().include(new Life(5, 3, 0, 0))).isFalse();
+        assertThat(saved().include(new ProcessRun(5, 3, 0, 0))).isFalse();
 
         unforgotten.getFirst().run();
 
-        assertThat(saved().include(new Life(5, 3, 0, 0))).isTrue();
+        assertThat(saved().include(new ProcessRun(5, 3, 0, 0))).isTrue();
         assertThat(said).contains(life(SELF, 0));
     }
 
@@ -179,21 +182,21 @@ class RollbackGuardTest {
     void aFileOfTheLastReleaseIsCheckedByItsMarksAlone() throws MalformedException {
         String own = "01" + "0000000000000005" + "02";
         String others = "01" + "02" + "6e32" + "01" + "0000000000000007" + "03";
-        Lives found = Lives.decode(HexFormat.of().parseHex("02" + own + others));
+        RunHistory found = RunHistory.decode(HexFormat.of().parseHex("02" + own + others));
 
-        assertThat(found.include(new Life(5, 2, 1_000, 0))).isTrue();
-        assertThat(found.include(new Life(5, 3, 0, 0))).isFalse();
-        assertThat(found.of(PEER)).isEqualTo(new Life(7, 3, 0, 0));
+        assertThat(found.include(new ProcessRun(5, 2, 1_000, 0))).isTrue();
+        assertThat(found.include(new ProcessRun(5, 3, 0, 0))).isFalse();
+        assertThat(found.of(PEER)).isEqualTo(new ProcessRun(7, 3, 0, 0));
         assertThat(HexFormat.of().formatHex(found.encode())).startsWith("02" + own + others);
-        assertThat(Lives.decode(found.encode())).isEqualTo(found);
+        assertThat(RunHistory.decode(found.encode())).isEqualTo(found);
     }
 
     @Test
     void aMemberOfTheLastReleaseIsSentNoPositions() throws MalformedException {
-        RollbackGuard guard = started(Lives.NONE);
+        RollbackGuard guard = started(RunHistory.NONE);
         saved();
 
-        guard.received(PEER, new Remembered(Epoch.FIRST, 0, 0, Remembered.NO_POSITIONS, 0));
+        guard.received(PEER, new WitnessReply(Epoch.FIRST, 0, 0, WitnessReply.NO_POSITIONS, 0));
         assertThat(guard.witnesses()).isEmpty();
 
         guard.received(PEER, remembered(SELF, 0));
@@ -202,24 +205,24 @@ class RollbackGuardTest {
 
     @Test
     void aPositionIsSavedAsSoonAsItsMemberDisconnects() throws MalformedException {
-        RollbackGuard guard = started(Lives.NONE);
-        guard.received(PEER, new Position(Epoch.FIRST, 5, 41, 3));
-        guard.received(PEER, new Position(Epoch.FIRST, 5, 40, 3));
+        RollbackGuard guard = started(RunHistory.NONE);
+        guard.received(PEER, new PositionReport(Epoch.FIRST, 5, 41, 3));
+        guard.received(PEER, new PositionReport(Epoch.FIRST, 5, 40, 3));
 
         guard.disconnected(PEER);
 
-        assertThat(saved().of(PEER)).isEqualTo(new Life(5, 0, 41, 3));
+        assertThat(saved().of(PEER)).isEqualTo(new ProcessRun(5, 0, 41, 3));
     }
 
     @Test
     void aMemberThatMissedMoreLivesThanAreKeptAccusesNobody() {
-        Lives lives = Lives.NONE;
-        for (int life = 1; life <= Lives.MAX_OWN + 1; life++) {
-            lives = lives.with(new Life(life, 0, 0, life));
+        RunHistory lives = RunHistory.NONE;
+        for (int life = 1; life <= RunHistory.MAX_OWN + 1; life++) {
+            lives = lives.with(new ProcessRun(life, 0, 0, life));
         }
 
-        assertThat(lives.own()).hasSize(Lives.MAX_OWN);
-        assertThat(lives.include(new Life(1, 0, 0, 1))).isTrue();
-        assertThat(lives.include(new Life(1_000, 0, 0, 2))).isFalse();
+        assertThat(lives.own()).hasSize(RunHistory.MAX_OWN);
+        assertThat(lives.include(new ProcessRun(1, 0, 0, 1))).isTrue();
+        assertThat(lives.include(new ProcessRun(1_000, 0, 0, 2))).isFalse();
     }
 }

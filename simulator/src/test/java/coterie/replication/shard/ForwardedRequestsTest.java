@@ -2,8 +2,8 @@ package coterie.replication.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.message.Reply;
-import coterie.replication.message.Reply.Reason;
+import coterie.replication.message.PeerReply;
+import coterie.replication.message.PeerReply.Reason;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.simulator.Clock;
@@ -20,14 +20,16 @@ class ForwardedRequestsTest {
 
     private static final NodeId PEER = new NodeId("n2");
 
-    private static final Reply FIRST = new Reply.Refused(1, new Epoch(3), Reason.OTHER_EPOCH);
-    private static final Reply SECOND = new Reply.Refused(1, new Epoch(4), Reason.NOT_READY);
+    private static final PeerReply FIRST =
+            new PeerReply.Refused(1, new Epoch(3), Reason.OTHER_EPOCH);
+    private static final PeerReply SECOND =
+            new PeerReply.Refused(1, new Epoch(4), Reason.NOT_READY);
 
     private final VirtualTime time = new VirtualTime();
     private final FakeEnvironment clock = new FakeEnvironment(time);
     private final Map<Event, Integer> events = new EnumMap<>(Event.class);
     private final List<Long> carriedOut = new ArrayList<>();
-    private final List<Reply> answers = new ArrayList<>();
+    private final List<PeerReply> answers = new ArrayList<>();
     private final ForwardedRequests writes =
             new ForwardedRequests(clock, event -> events.merge(event, 1, Integer::sum));
 
@@ -43,7 +45,7 @@ class ForwardedRequestsTest {
 
     @Test
     void aDuplicateOfAWriteInProgressWaitsForItsAnswer() {
-        List<Consumer<Reply>> inProgress = new ArrayList<>();
+        List<Consumer<PeerReply>> inProgress = new ArrayList<>();
         forward(1, inProgress::add);
         forward(1, inProgress::add);
         assertThat(answers).isEmpty();
@@ -79,7 +81,7 @@ class ForwardedRequestsTest {
         assertThat(events).containsExactly(Map.entry(Event.FORWARD_FORGOTTEN, 1));
     }
 
-    private void forward(long id, Consumer<Consumer<Reply>> write) {
+    private void forward(long id, Consumer<Consumer<PeerReply>> write) {
         writes.once(
                 PEER,
                 id,

@@ -2,7 +2,7 @@ package coterie.replication.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.Stage;
+import coterie.replication.ShardFixture;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class JobQueueTest {
 
-    private final Stage stage = new Stage(2, 8);
+    private final ShardFixture stage = new ShardFixture(2, 8);
     private final Map<Integer, Consumer<String>> started = new HashMap<>();
     private final List<String> results = new ArrayList<>();
 

@@ -7,7 +7,7 @@ public final class NoRoom {
 
     /** Fills the room, and returns what frees it again. */
     public static Runnable in(NodePort node) {
-        HeldRecords held = node.heldRecords(0);
+        RecordMemoryUsage held = node.heldRecords(0);
         long bytes = NodeSettings.DEFAULT.heldBytes();
         held.add(bytes);
         return () -> held.add(-bytes);

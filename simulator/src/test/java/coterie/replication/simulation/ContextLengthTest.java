@@ -3,7 +3,7 @@ package coterie.replication.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.shard.Event;
-import coterie.storage.Held;
+import coterie.storage.RecordLookup;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -16,7 +16,7 @@ class ContextLengthTest {
 
     private static final int CRASHES = 6;
 
-    private final Transcript cluster = new Transcript(5);
+    private final ClusterTranscript cluster = new ClusterTranscript(5);
 
     @AfterEach
     void noRuleIsBroken() {
@@ -52,7 +52,7 @@ class ContextLengthTest {
     @Test
     void whatCrashesAddToAContextIsForgottenByAllReplicas() {
         writeAndCrash(CRASHES);
-        Held before = cluster.durably("n2");
+        RecordLookup before = cluster.durably("n2");
         assertThat(entries("n2")).isEqualTo(CRASHES);
 
         letAllCompare();

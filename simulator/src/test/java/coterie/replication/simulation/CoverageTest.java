@@ -55,9 +55,9 @@ class CoverageTest {
         unseen.removeAll(OF_CHANGES);
         unseen.removeAll(OF_STRONG_KEYS);
         unseen.removeAll(SEEN_WITH_FAULTS);
-        Set<Mishap> spared = EnumSet.allOf(Mishap.class);
+        Set<CoverageEvent> spared = EnumSet.allOf(CoverageEvent.class);
         for (long seed = 1; seed <= SEEDS && !(unseen.isEmpty() && spared.isEmpty()); seed++) {
-            Simulation.Result result = Simulation.run(Scenario.of(seed, 0, 0, Fault.NONE));
+            Simulation.Result result = Simulation.run(Scenario.of(seed, 0, 0, PlantedFault.NONE));
             unseen.removeAll(result.marks().keySet());
             spared.removeAll(result.mishaps());
         }
@@ -69,9 +69,11 @@ class CoverageTest {
     @Test
     void everyMarkOfAChangeIsHitOverTheFixedSeeds() {
         Set<Event> unseen = EnumSet.copyOf(OF_CHANGES);
-        Set<Mishap> spared = EnumSet.of(Mishap.DISK_LOST, Mishap.RECORD_ROTTED);
+        Set<CoverageEvent> spared =
+                EnumSet.of(CoverageEvent.DISK_LOST, CoverageEvent.RECORD_ROTTED);
         for (long seed = 1; seed <= SEEDS && !(unseen.isEmpty() && spared.isEmpty()); seed++) {
-            Simulation.Result result = Simulation.run(Scenario.ofChanges(seed, 4, Fault.NONE));
+            Simulation.Result result =
+                    Simulation.run(Scenario.ofChanges(seed, 4, PlantedFault.NONE));
             unseen.removeAll(result.marks().keySet());
             spared.removeAll(result.mishaps());
         }
@@ -82,7 +84,8 @@ class CoverageTest {
 
     @Test
     void aHistoryThatCannotBeIsNoticed() {
-        Simulation.Result result = Simulation.run(Scenario.of(1, 0, 0, Fault.MERGES_BY_WALL_CLOCK));
+        Simulation.Result result =
+                Simulation.run(Scenario.of(1, 0, 0, PlantedFault.MERGES_BY_WALL_CLOCK));
 
         assertThat(result.marks().keySet()).containsAll(SEEN_WITH_FAULTS);
         assertThat(result.broke(Rule.NO_NODE_BREAKS)).isTrue();

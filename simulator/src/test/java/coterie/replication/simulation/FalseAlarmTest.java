@@ -9,23 +9,23 @@ import coterie.consensus.LogSlot;
 import coterie.consensus.ProposalId;
 import coterie.consensus.Snapshot;
 import coterie.consensus.member.DurableState;
-import coterie.consensus.member.Persist;
+import coterie.consensus.member.StateWrite;
 import coterie.consensus.paxos.AcceptorState;
 import coterie.consensus.paxos.Ballot;
 import coterie.consensus.paxos.Vote;
-import coterie.replication.agreed.AgreedCodec;
-import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.agreed.Command;
-import coterie.replication.api.Evidence;
+import coterie.replication.agreed.MetadataCodec;
 import coterie.replication.api.Quorum;
-import coterie.replication.transaction.Workload;
+import coterie.replication.api.QuorumReceipt;
+import coterie.replication.transaction.TransactionWorkload;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.RingChange;
 import coterie.ring.Target;
 import coterie.storage.codec.KeyCodec;
-import coterie.storage.table.Table;
+import coterie.storage.table.ShardTable;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
@@ -39,24 +39,24 @@ class FalseAlarmTest {
     private static final Command LEAVE = new Command.Begin(new RingChange.Leave(N3, true), null);
     private static final Entry FIRST_ENTRY =
             new Entry.Command(
-                    new ProposalId(N1, 1, LogSlot.ZERO), Bytes.copyOf(AgreedCodec.encode(LEAVE)));
+                    new ProposalId(N1, 1, LogSlot.ZERO), Bytes.copyOf(MetadataCodec.encode(LEAVE)));
 
-    private final Schedule schedule = new Schedule(new Trace((_, _, _) -> {}));
-    private final Cluster cluster =
-            new Cluster(
-                    Scenario.ofPlot(2, 0, 0, Fault.NONE),
+    private final TracedScheduler schedule = new TracedScheduler(new TraceHash((_, _, _) -> {}));
+    private final SimulatedCluster cluster =
+            new SimulatedCluster(
+                    Scenario.ofPlot(2, 0, 0, PlantedFault.NONE),
                     schedule,
                     new SplittableRandom(2),
-                    Narrator.SILENT);
-    private final Chronicle chronicle = cluster.chronicle();
-    private final AgreedState afterFirstEntry = chronicle.latest().apply(LEAVE).state();
+                    NodeObserver.SILENT);
+    private final MetadataLogChecker chronicle = cluster.chronicle();
+    private final ClusterMetadata afterFirstEntry = chronicle.latest().apply(LEAVE).state();
     private final StateDisk disk = cluster.machine(N1).metadataLog();
     private final DurableState initial = cluster.logs().read(disk.found());
     private final DurableState withEntry =
-            initial.with(new Persist.Chosen(LogSlot.FIRST, FIRST_ENTRY));
+            initial.with(new StateWrite.Chosen(LogSlot.FIRST, FIRST_ENTRY));
 
     private void saveSnapshotOfFirstSlot() {
-        Bytes state = Bytes.copyOf(AgreedCodec.encode(afterFirstEntry));
+        Bytes state = Bytes.copyOf(MetadataCodec.encode(afterFirstEntry));
         Snapshot snapshot =
                 new Snapshot(Generation.FIRST, LogSlot.FIRST, chronicle.voters(), List.of(), state);
         chronicle.saved(N3, DurableState.fresh(snapshot, 3));
@@ -91,8 +91,8 @@ class FalseAlarmTest {
         Ballot ballot = new Ballot(1, N1);
         AcceptorState voted =
                 new AcceptorState(ballot, new Vote(LogSlot.FIRST, ballot, FIRST_ENTRY));
-        chronicle.saved(N1, initial.with(new Persist.Voted(voted)));
-        chronicle.saved(N2, initial.with(new Persist.Voted(voted)));
+        chronicle.saved(N1, initial.with(new StateWrite.Voted(voted)));
+        chronicle.saved(N2, initial.with(new StateWrite.Voted(voted)));
 
         saveSnapshotOfFirstSlot();
 
@@ -101,8 +101,8 @@ class FalseAlarmTest {
 
     @Test
     void whatOnlyADepartingNodeHeldMayBeLost() {
-        Evidence evidence = new Evidence(List.of(Target.primary(N3)), 1, N3, Epoch.FIRST);
-        Ask sloppy = new Ask(1, null, Quorum.Kind.SLOPPY, 1, 1);
+        QuorumReceipt evidence = new QuorumReceipt(List.of(Target.primary(N3)), 1, N3, Epoch.FIRST);
+        RequestedQuorum sloppy = new RequestedQuorum(1, null, Quorum.Kind.SLOPPY, 1, 1);
         assertThat(sloppy.lasts(evidence, cluster.topology())).isTrue();
 
         cluster.machine(N3).giveUp();
@@ -117,13 +117,13 @@ class FalseAlarmTest {
         StrongPlot plot = new StrongPlot(cluster);
         plot.start();
         schedule.time().pass(15_000);
-        Key key = Workload.KEYS.getFirst();
+        Key key = TransactionWorkload.KEYS.getFirst();
         Machine victim = cluster.machine(cluster.primaries(key, 3).getFirst());
         cluster.heals();
         victim.stop(0, () -> {});
         schedule.time().pass(1_000);
         byte[] row = KeyCodec.recordKey(cluster.partitioner().of(key), key);
-        victim.disks().disk(victim.disks().shardOf(key)).corrupt(Table.CELLS, row);
+        victim.disks().disk(victim.disks().shardOf(key)).corrupt(ShardTable.CELLS, row);
         cluster.network().isolated().add(victim.id());
         victim.start();
         victim.process().node().startRound(_ -> {});

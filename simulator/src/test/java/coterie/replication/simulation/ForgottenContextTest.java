@@ -3,7 +3,7 @@ package coterie.replication.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.shard.Event;
-import coterie.storage.Held;
+import coterie.storage.RecordLookup;
 import coterie.storage.version.CausalContext;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
  */
 class ForgottenContextTest {
 
-    private final Transcript cluster = new Transcript(5);
+    private final ClusterTranscript cluster = new ClusterTranscript(5);
 
     @AfterEach
     void noRuleIsBroken() {
@@ -38,7 +38,7 @@ class ForgottenContextTest {
             cluster.rest();
         }
         cluster.pass(120_000);
-        assertThat(cluster.durably("n1")).isEqualTo(Held.Missing.MISSING);
+        assertThat(cluster.durably("n1")).isEqualTo(RecordLookup.Missing.MISSING);
         cluster.forgetContext();
         return seen;
     }

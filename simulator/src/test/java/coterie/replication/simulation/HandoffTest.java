@@ -3,13 +3,13 @@ package coterie.replication.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.shard.HintSettings;
-import coterie.replication.simulation.Scenario.Upkeep;
+import coterie.replication.simulation.Scenario.RepairConfig;
 import coterie.ring.NodeId;
-import coterie.storage.Held;
-import coterie.storage.KeepHint;
-import coterie.storage.Owed;
+import coterie.storage.PendingRepair;
+import coterie.storage.RecordLookup;
 import coterie.storage.SharedRecord;
 import coterie.storage.Slot;
+import coterie.storage.StoreHint;
 import coterie.storage.version.Siblings;
 import org.junit.jupiter.api.Test;
 
@@ -23,7 +23,7 @@ class HandoffTest {
 
     @Test
     void aFallbackThatDiesWithItsHintsDeliversThemWhenItIsBack() {
-        Transcript cluster = new Transcript(4);
+        ClusterTranscript cluster = new ClusterTranscript(4);
         cluster.crash("n3");
         cluster.rest();
         cluster.sloppyWrite("n1", "a", 3, 3);
@@ -31,7 +31,7 @@ class HandoffTest {
         cluster.crash("n4");
         cluster.start("n3");
         cluster.rest();
-        assertThat(cluster.durably("n3")).isEqualTo(Held.Missing.MISSING);
+        assertThat(cluster.durably("n3")).isEqualTo(RecordLookup.Missing.MISSING);
 
         cluster.start("n4");
         cluster.rest();
@@ -43,8 +43,9 @@ class HandoffTest {
 
     @Test
     void aHintBeyondItsBoundInBytesIsOwedAndPaidByAComparison() {
-        Upkeep tiny = new Upkeep(HintSettings.DEFAULT, 1, Upkeep.ROUNDS_ON_DEMAND, 0);
-        Transcript cluster = new Transcript(Scenario.staged(3, tiny));
+        RepairConfig tiny =
+                new RepairConfig(HintSettings.DEFAULT, 1, RepairConfig.ROUNDS_ON_DEMAND, 0);
+        ClusterTranscript cluster = new ClusterTranscript(Scenario.staged(3, tiny));
         cluster.rest();
         cluster.crash("n3");
         cluster.rest();
@@ -65,7 +66,7 @@ class HandoffTest {
 
     @Test
     void aHintThatNobodyMayCountOnIsOwedWhenItHasGrownTooOld() {
-        Transcript cluster = new Transcript(3);
+        ClusterTranscript cluster = new ClusterTranscript(3);
         cluster.rest();
         cluster.crash("n3");
         cluster.rest();
@@ -83,10 +84,13 @@ class HandoffTest {
 
     @Test
     void hintsThatAreGivenUpAreChargedLikeThoseThatAreBrought() {
-        Upkeep poor =
-                new Upkeep(
-                        HintSettings.DEFAULT, 1L << 20, Upkeep.ROUNDS_ON_DEMAND, POOR_BUDGET_BYTES);
-        Transcript cluster = new Transcript(Scenario.staged(3, poor));
+        RepairConfig poor =
+                new RepairConfig(
+                        HintSettings.DEFAULT,
+                        1L << 20,
+                        RepairConfig.ROUNDS_ON_DEMAND,
+                        POOR_BUDGET_BYTES);
+        ClusterTranscript cluster = new ClusterTranscript(Scenario.staged(3, poor));
         cluster.rest();
         cluster.crash("n3");
         cluster.rest();
@@ -113,7 +117,7 @@ class HandoffTest {
      */
     @Test
     void anExpiredHintOfAValueWhoseTombstoneWasCollectedIsDiscarded() {
-        Transcript cluster = new Transcript(4);
+        ClusterTranscript cluster = new ClusterTranscript(4);
         cluster.rest();
         cluster.write("n1", "old", 3, 3);
         cluster.rest();
@@ -125,8 +129,8 @@ class HandoffTest {
             cluster.rest();
         }
         cluster.pass(120_000);
-        assertThat(cluster.durably("n1")).isEqualTo(Held.Missing.MISSING);
-        assertThat(cluster.durably("n3")).isEqualTo(Held.Missing.MISSING);
+        assertThat(cluster.durably("n1")).isEqualTo(RecordLookup.Missing.MISSING);
+        assertThat(cluster.durably("n3")).isEqualTo(RecordLookup.Missing.MISSING);
 
         cluster.cutOff("n4");
         cluster.rest();
@@ -143,15 +147,15 @@ class HandoffTest {
             assertThat(cluster.durably(node).siblings().values())
                     .as(node)
                     .singleElement()
-                    .satisfies(
-                            sibling -> assertThat(Values.name(sibling.value())).isEqualTo("new"));
+                    .satisfies(sibling ->
+                            assertThat(NamedValues.name(sibling.value())).isEqualTo("new"));
         }
         assertThat(cluster.violations()).isEmpty();
     }
 
     @Test
     void aReplicaThatLostItsDiskIsUnsureOfItselfEvenWhereItIsTheOnlyPrimary() {
-        Transcript cluster = new Transcript(3);
+        ClusterTranscript cluster = new ClusterTranscript(3);
         cluster.rest();
         cluster.write("n1", "a", 3, 3);
         cluster.rest();
@@ -172,7 +176,7 @@ class HandoffTest {
      */
     @Test
     void whatAFallbackGaveUpIsOwedUntilItsTargetWasComparedWithAllWhoMayHaveIt() {
-        Transcript cluster = new Transcript(4);
+        ClusterTranscript cluster = new ClusterTranscript(4);
         cluster.rest();
         cluster.crash("n3");
         cluster.rest();
@@ -187,7 +191,7 @@ class HandoffTest {
         cluster.crash("n2");
         cluster.start("n3");
         cluster.pass(60_000);
-        assertThat(cluster.durably("n3")).isEqualTo(Held.Missing.MISSING);
+        assertThat(cluster.durably("n3")).isEqualTo(RecordLookup.Missing.MISSING);
         assertThat(owes(cluster, "n4")).isTrue();
 
         cluster.start("n1");
@@ -198,22 +202,22 @@ class HandoffTest {
         assertThat(cluster.violations()).isEmpty();
     }
 
-    private static void plantHint(Transcript cluster, Siblings siblings) {
+    private static void plantHint(ClusterTranscript cluster, Siblings siblings) {
         cluster.process("n4")
                 .engines()
                 .getFirst()
                 .engine()
                 .update(
                         new Slot.Hint(N3, cluster.key()),
-                        new KeepHint(new SharedRecord(siblings, 3), false),
+                        new StoreHint(new SharedRecord(siblings, 3), false),
                         outcome -> {});
         cluster.pass(100);
         assertThat(cluster.machine("n4").disks().hints()).isEqualTo(1);
     }
 
-    private static boolean owes(Transcript cluster, String node) {
+    private static boolean owes(ClusterTranscript cluster, String node) {
         return cluster.machine(node)
                 .disks()
-                .owes(new Owed(cluster.partition(), N3, Owed.Reason.MISSED_HINT));
+                .owes(new PendingRepair(cluster.partition(), N3, PendingRepair.Reason.MISSED_HINT));
     }
 }

@@ -2,14 +2,14 @@ package coterie.replication.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.agreed.AgreedState;
+import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.agreed.Command;
 import coterie.replication.api.BucketProperties;
-import coterie.replication.api.Count;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
 import coterie.ring.NodeId;
 import coterie.storage.version.CausalContext;
@@ -30,7 +30,7 @@ class LastWriteWinsTest {
     private static final long TIMEOUT_NANOS = TIMEOUT_MILLIS * Scenario.MILLIS;
     private static final List<String> REPLICAS = List.of("n1", "n2", "n3");
 
-    private Transcript cluster = new Transcript(4, false);
+    private ClusterTranscript cluster = new ClusterTranscript(4, false);
 
     /** What a client was told: a context and a time, which its token carries. */
     private record Told(@Nullable CausalContext context, @Nullable Long latestMillis) {
@@ -41,7 +41,7 @@ class LastWriteWinsTest {
         begin(cluster);
     }
 
-    private void begin(Transcript nodes) {
+    private void begin(ClusterTranscript nodes) {
         cluster = nodes;
         cluster.machine("n1").setClockSkewMillis(HOUR_MILLIS);
         cluster.machine("n2").setClockSkewMillis(-HOUR_MILLIS);
@@ -51,10 +51,14 @@ class LastWriteWinsTest {
     private void settle(BucketProperties.Conflict conflict) {
         BucketProperties properties =
                 new BucketProperties(
-                        3, Count.Word.QUORUM, Count.Word.QUORUM, Quorum.Kind.STRICT, conflict);
+                        3,
+                        ReplicaCount.Word.QUORUM,
+                        ReplicaCount.Word.QUORUM,
+                        Quorum.Kind.STRICT,
+                        conflict);
         String bucket = cluster.key().bucket();
         for (String node : List.of("n1", "n2", "n3", "n4")) {
-            AgreedState agreed = cluster.process(node).node().agreed();
+            ClusterMetadata agreed = cluster.process(node).node().agreed();
             cluster.process(node)
                     .node()
                     .adopt(agreed.apply(new Command.SetBucket(bucket, properties)).state());
@@ -62,7 +66,7 @@ class LastWriteWinsTest {
     }
 
     private Told put(String node, String value, Told seen, int w) {
-        return write(node, Values.named(value, 0), seen, w, Quorum.Kind.STRICT);
+        return write(node, NamedValues.named(value, 0), seen, w, Quorum.Kind.STRICT);
     }
 
     private Told write(String node, Value value, Told seen, int w, Quorum.Kind kind) {
@@ -73,7 +77,7 @@ class LastWriteWinsTest {
                         seen.context(),
                         seen.latestMillis(),
                         3,
-                        new Count.Exactly(w),
+                        new ReplicaCount.Exactly(w),
                         kind,
                         TIMEOUT_NANOS,
                         null);
@@ -92,7 +96,7 @@ class LastWriteWinsTest {
                         cluster.key(),
                         null,
                         3,
-                        new Count.Exactly(r),
+                        new ReplicaCount.Exactly(r),
                         Quorum.Kind.STRICT,
                         TIMEOUT_NANOS);
         ReadOutcome[] outcome = new ReadOutcome[1];
@@ -104,7 +108,7 @@ class LastWriteWinsTest {
 
     private static String names(Siblings siblings) {
         return siblings.values().stream()
-                .map(sibling -> Values.name(sibling.value()))
+                .map(sibling -> NamedValues.name(sibling.value()))
                 .collect(Collectors.joining(" "));
     }
 
@@ -150,7 +154,7 @@ class LastWriteWinsTest {
         put("n2", "second", new Told(lost.context(), null), 3);
         assertThat(names(read("n4", 3).siblings())).isEqualTo("other");
 
-        begin(new Transcript(4, false));
+        begin(new ClusterTranscript(4, false));
         Told first = concurrently();
         reunite();
         put("n2", "second", first, 3);
@@ -234,16 +238,16 @@ class LastWriteWinsTest {
 
     @Test
     void aFallbackReplacesAllThatItKeepsForWhomeverItKeepsIt() {
-        begin(new Transcript(5));
+        begin(new ClusterTranscript(5));
         cluster.machine("n4").setClockSkewMillis(HOUR_MILLIS);
         cluster.machine("n5").setClockSkewMillis(-HOUR_MILLIS);
         REPLICAS.forEach(cluster::crash);
         cluster.rest();
-        write("n4", Values.named("first", 0), Told.NOTHING, 2, Quorum.Kind.SLOPPY);
+        write("n4", NamedValues.named("first", 0), Told.NOTHING, 2, Quorum.Kind.SLOPPY);
         cluster.cutOff("n4");
         cluster.rest();
         settleAt("n5");
-        write("n5", Values.named("second", 0), Told.NOTHING, 1, Quorum.Kind.SLOPPY);
+        write("n5", NamedValues.named("second", 0), Told.NOTHING, 1, Quorum.Kind.SLOPPY);
         assertThat(names(held("n5").siblings())).isEqualTo("second");
 
         cluster.mend();
@@ -262,7 +266,7 @@ class LastWriteWinsTest {
     @Test
     void whatMajoritiesShowNeverGoesBackInTime() {
         for (int seed = 0; seed < 6; seed++) {
-            begin(new Transcript(4, false));
+            begin(new ClusterTranscript(4, false));
             SplittableRandom random = new SplittableRandom(seed);
             Told client = Told.NOTHING;
             long latest = Long.MIN_VALUE;

@@ -19,7 +19,7 @@ class ReadRepairTest {
 
     private static final int BEYOND = 40;
 
-    private final Transcript cluster = new Transcript(3, false);
+    private final ClusterTranscript cluster = new ClusterTranscript(3, false);
 
     @Test
     void aReplicaThatWasBehindIsRepairedThoughItsReplyCameAfterTheAnswer() {

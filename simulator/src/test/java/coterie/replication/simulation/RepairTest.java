@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.replication.message.RepairRequest;
 import coterie.replication.shard.Event;
 import coterie.ring.Epoch;
-import coterie.storage.Collect;
-import coterie.storage.Expected;
-import coterie.storage.Held;
+import coterie.storage.ExpectedVersion;
+import coterie.storage.Purge;
+import coterie.storage.RecordLookup;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -17,7 +17,7 @@ class RepairTest {
     private static final List<String> NODES = List.of("n1", "n2", "n3");
     private static final int KEYS = 12;
 
-    private final Transcript cluster = new Transcript(3, false);
+    private final ClusterTranscript cluster = new ClusterTranscript(3, false);
 
     @Test
     void replicasThatMissedDifferentWritesConvergeWithoutReads() {
@@ -95,7 +95,7 @@ class RepairTest {
     /** A write of N=5 may rest on it and on two nodes that are no primaries of a read of N=3. */
     @Test
     void aWipedReplicaIsUnverifiedWhileThoseAreAwayWithWhomItMayHaveSharedAWriteOfALargerN() {
-        Transcript five = new Transcript(5, false);
+        ClusterTranscript five = new ClusterTranscript(5, false);
         five.rest();
         five.cutOff("n1");
         five.cutOff("n2");
@@ -119,7 +119,7 @@ class RepairTest {
     /** With one of the five away, three reads and two writes of five do not overlap. */
     @Test
     void aWipedReplicaIsVerifiedForReadsThatNoWriteWithThoseAwayCanOverlap() {
-        Transcript five = new Transcript(5, false);
+        ClusterTranscript five = new ClusterTranscript(5, false);
         five.rest();
         five.crash("n5");
         five.wipe("n3");
@@ -144,7 +144,7 @@ class RepairTest {
         roundAtEach();
         cluster.pass(120_000);
 
-        assertThat(cluster.durably("n2")).isInstanceOf(Held.Found.class);
+        assertThat(cluster.durably("n2")).isInstanceOf(RecordLookup.Found.class);
         assertThat(cluster.durably("n2").verified()).isTrue();
     }
 
@@ -154,13 +154,13 @@ class RepairTest {
         cluster.rest();
         cluster.delete("n1", 3, 3);
         cluster.rest();
-        assertThat(cluster.durably("n2")).isInstanceOf(Held.Found.class);
+        assertThat(cluster.durably("n2")).isInstanceOf(RecordLookup.Found.class);
 
         roundAtEach();
         cluster.pass(120_000);
 
         for (String node : NODES) {
-            assertThat(cluster.durably(node)).isEqualTo(Held.Missing.MISSING);
+            assertThat(cluster.durably(node)).isEqualTo(RecordLookup.Missing.MISSING);
         }
         int repaired = cluster.count(Event.KEY_REPAIRED);
         roundAtEach();
@@ -173,9 +173,9 @@ class RepairTest {
         cluster.rest();
         cluster.delete("n1", 3, 3);
         cluster.rest();
-        assertThat(cluster.durably("n1")).isInstanceOf(Held.Found.class);
+        assertThat(cluster.durably("n1")).isInstanceOf(RecordLookup.Found.class);
 
-        if (cluster.durably("n1") instanceof Held.Found(var record)) {
+        if (cluster.durably("n1") instanceof RecordLookup.Found(var record)) {
             cluster.hear(
                     "n1",
                     "n2",
@@ -185,12 +185,12 @@ class RepairTest {
                             cluster.partition(),
                             RepairRequest.Phase.DROP,
                             null,
-                            List.of(new Collect(Expected.of(cluster.key(), record)))));
+                            List.of(new Purge(ExpectedVersion.of(cluster.key(), record)))));
         }
         cluster.rest();
 
         assertThat(cluster.count(Event.DROP_REFUSED)).isEqualTo(1);
-        assertThat(cluster.durably("n1")).isInstanceOf(Held.Found.class);
+        assertThat(cluster.durably("n1")).isInstanceOf(RecordLookup.Found.class);
     }
 
     @Test
@@ -203,7 +203,7 @@ class RepairTest {
 
         roundAt(List.of("n1", "n2"));
         cluster.pass(600_000);
-        assertThat(cluster.durably("n1")).isInstanceOf(Held.Found.class);
+        assertThat(cluster.durably("n1")).isInstanceOf(RecordLookup.Found.class);
 
         cluster.start("n3");
         cluster.rest();

@@ -2,8 +2,8 @@ package coterie.replication.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.ring.PendingRingChange.Step;
 import coterie.ring.RingChange;
-import coterie.ring.Undertaking.Step;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -36,9 +36,9 @@ class RingChangeFaultTest {
      * @param clients how many work meanwhile; none where the plot says who asks for what
      * @param plot what happens
      */
-    record Mistake(Fault fault, Rule rule, int clients, Consumer<Director> plot) {
+    record Mistake(PlantedFault fault, Rule rule, int clients, Consumer<RingChangeScript> plot) {
 
-        Simulation.Result run(long seed, Fault built) {
+        Simulation.Result run(long seed, PlantedFault built) {
             return Simulation.run(Scenario.ofPlot(seed, clients, 0, built), (_, _, _) -> {}, plot);
         }
 
@@ -51,60 +51,60 @@ class RingChangeFaultTest {
     static Stream<Mistake> mistakes() {
         return Stream.of(
                 new Mistake(
-                        Fault.PASSES_THE_SILENT,
+                        PlantedFault.PASSES_THE_SILENT,
                         Rule.EPOCHS_MEET,
                         CLIENTS,
                         RingChangeFaultTest::cutOff),
                 new Mistake(
-                        Fault.WRITES_TO_ONE_RING,
+                        PlantedFault.WRITES_TO_ONE_RING,
                         Rule.ACKNOWLEDGED_IS_DURABLE,
                         CLIENTS,
                         RingChangeFaultTest::leaving),
                 new Mistake(
-                        Fault.DROPS_TOO_EARLY,
+                        PlantedFault.DROPS_TOO_EARLY,
                         Rule.NO_STALE_READ,
                         0,
                         RingChangeFaultTest::leavingWhileAllRead),
                 new Mistake(
-                        Fault.CLAIMS_EPOCH,
+                        PlantedFault.CLAIMS_EPOCH,
                         Rule.EPOCHS_MEET,
                         CLIENTS,
                         RingChangeFaultTest::twoHearNothing),
                 new Mistake(
-                        Fault.IGNORES_LEASE,
+                        PlantedFault.IGNORES_LEASE,
                         Rule.EPOCHS_MEET,
                         CLIENTS,
                         RingChangeFaultTest::twoAreCutOff),
                 new Mistake(
-                        Fault.SLEEPS_THROUGH_LEASE,
+                        PlantedFault.SLEEPS_THROUGH_LEASE,
                         Rule.EPOCHS_MEET,
                         CLIENTS,
                         RingChangeFaultTest::twoSleep),
                 new Mistake(
-                        Fault.CLAIMS_COPIES,
+                        PlantedFault.CLAIMS_COPIES,
                         Rule.NO_STALE_READ,
                         0,
                         RingChangeFaultTest::oneHasNoRoom),
                 new Mistake(
-                        Fault.SKIPS_DRAIN,
+                        PlantedFault.SKIPS_DRAIN,
                         Rule.NO_STALE_READ,
                         0,
                         RingChangeFaultTest::theRemovedOneLives));
     }
 
-    private static void cutOff(Director director) {
+    private static void cutOff(RingChangeScript director) {
         director.at(
                 Step.SWITCH,
                 () -> director.cutOff(List.of(director.anyBut(director.leader())), 8_000));
         director.join("m1", 4);
     }
 
-    private static void leaving(Director director) {
+    private static void leaving(RingChangeScript director) {
         director.leave("n2");
     }
 
     /** Some still read by the old ring when others go by the new one already. */
-    private static void leavingWhileAllRead(Director director) {
+    private static void leavingWhileAllRead(RingChangeScript director) {
         director.writeToAll(director.machine("n3"), 3);
         director.at(Step.SWITCH, () -> readEverywhere(director));
         director.after(AT_REST_MILLIS, () -> director.leave("n2"));
@@ -114,7 +114,7 @@ class RingChangeFaultTest {
      * Two members do not hear that the ring changes, and are heard. As long as they have leases
      * they serve each other by the old ring, so the change must wait for them.
      */
-    private static void twoHearNothing(Director director) {
+    private static void twoHearNothing(RingChangeScript director) {
         director.at(Step.SWITCH, () -> director.deafen(director.twoAside(), 4_000));
         director.join("m1", 4);
     }
@@ -123,7 +123,7 @@ class RingChangeFaultTest {
      * Two members that hear nobody but each other know of the old ring alone, by which they are a
      * quorum. The others go on without them once their leases have run out.
      */
-    private static void twoAreCutOff(Director director) {
+    private static void twoAreCutOff(RingChangeScript director) {
         director.at(Step.SWITCH, () -> director.cutOff(director.twoAside(), 8_000));
         director.join("m1", 4);
     }
@@ -132,7 +132,7 @@ class RingChangeFaultTest {
      * The same, but they have slept meanwhile: when they wake, a clock that stood still tells them
      * that they have their leases yet.
      */
-    private static void twoSleep(Director director) {
+    private static void twoSleep(RingChangeScript director) {
         director.at(Step.SWITCH, () -> director.sleep(director.twoAside(), 20_000, 2_000));
         director.join("m1", 4);
     }
@@ -142,7 +142,7 @@ class RingChangeFaultTest {
      * while, so it must not be read there. No newcomer: one that begins with empty disks is not
      * believed before it was compared with all others, whatever it claims.
      */
-    private static void oneHasNoRoom(Director director) {
+    private static void oneHasNoRoom(RingChangeScript director) {
         director.writeToAll(director.machine("n3"), 3);
         director.at(
                 Step.BEGIN,
@@ -162,7 +162,7 @@ class RingChangeFaultTest {
      * it writes by the old ring, and nobody will be compared with it: so nothing may be copied
      * before its lease has run out.
      */
-    private static void theRemovedOneLives(Director director) {
+    private static void theRemovedOneLives(RingChangeScript director) {
         Machine slow = director.machine("n4");
         director.at(
                 Step.BEGIN,
@@ -178,7 +178,7 @@ class RingChangeFaultTest {
     }
 
     /** Again and again while the nodes come to the step, before one that goes has handed over. */
-    private static void readEverywhere(Director director) {
+    private static void readEverywhere(RingChangeScript director) {
         for (int millis = 2; millis <= 40; millis += 2) {
             director.after(
                     millis,
@@ -194,7 +194,7 @@ class RingChangeFaultTest {
     void isFoundByItsChecker(Mistake mistake) {
         for (long seed = 1; seed <= SEEDS; seed++) {
             if (mistake.run(seed, mistake.fault()).broke(mistake.rule())) {
-                assertThat(mistake.run(seed, Fault.NONE).violations())
+                assertThat(mistake.run(seed, PlantedFault.NONE).violations())
                         .as("seed %d without %s", seed, mistake.fault())
                         .isEmpty();
                 return;

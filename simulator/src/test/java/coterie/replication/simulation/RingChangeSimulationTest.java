@@ -31,7 +31,7 @@ class RingChangeSimulationTest {
 
     private static void runTwice(Seeds seeds) {
         for (long seed : seeds) {
-            Scenario scenario = Scenario.ofChanges(seed, CHANGES, Fault.NONE);
+            Scenario scenario = Scenario.ofChanges(seed, CHANGES, PlantedFault.NONE);
 
             Simulation.Result once = Simulation.run(scenario);
             Simulation.Result again = Simulation.run(scenario);
@@ -47,7 +47,7 @@ class RingChangeSimulationTest {
     @Tag("ring-changes")
     void keepsEveryRuleThroughChangesOfTheRingOverManySeeds() {
         for (long seed : Seeds.ofLongRun(LONG_SEEDS)) {
-            Scenario scenario = Scenario.ofChanges(seed, CHANGES, Fault.NONE);
+            Scenario scenario = Scenario.ofChanges(seed, CHANGES, PlantedFault.NONE);
 
             assertThat(Simulation.run(scenario).violations()).as("seed %d", seed).isEmpty();
         }
@@ -57,7 +57,7 @@ class RingChangeSimulationTest {
     @Tag("long")
     @Tag("ring-changes")
     void losesNothingThroughFiftyChangesInARow() {
-        Scenario scenario = Scenario.ofChanges(1, MANY_CHANGES, Fault.NONE);
+        Scenario scenario = Scenario.ofChanges(1, MANY_CHANGES, PlantedFault.NONE);
 
         assertThat(Simulation.run(scenario).violations()).isEmpty();
     }
@@ -80,7 +80,7 @@ class RingChangeSimulationTest {
     private static void keepsEveryRule(LogProtocol log, Seeds seeds) {
         for (long seed : seeds) {
             Simulation.Result result =
-                    Simulation.run(Scenario.ofChanges(seed, CHANGES, Fault.NONE, log));
+                    Simulation.run(Scenario.ofChanges(seed, CHANGES, PlantedFault.NONE, log));
 
             assertThat(result.violations()).as("seed %d", seed).isEmpty();
             assertThat(seed > CI_SEEDS.last() || result.membership().epoch().value() > CHANGES)

@@ -3,13 +3,13 @@ package coterie.replication.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.agreed.Command;
-import coterie.replication.cluster.Decision;
+import coterie.replication.cluster.ProposalResult;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
+import coterie.ring.PendingRingChange;
+import coterie.ring.PendingRingChange.Step;
 import coterie.ring.RingChange;
-import coterie.ring.Undertaking;
-import coterie.ring.Undertaking.Step;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
@@ -44,14 +44,16 @@ class RingChangeTest {
         }
     }
 
-    private static void play(Consumer<Director> plot, Consumer<Simulation.Result> check) {
+    private static void play(Consumer<RingChangeScript> plot, Consumer<Simulation.Result> check) {
         play(0, plot, check);
     }
 
     private static void play(
-            int driftMillionths, Consumer<Director> plot, Consumer<Simulation.Result> check) {
+            int driftMillionths,
+            Consumer<RingChangeScript> plot,
+            Consumer<Simulation.Result> check) {
         for (long seed = 1; seed <= SEEDS; seed++) {
-            Scenario scenario = Scenario.ofPlot(seed, 4, driftMillionths, Fault.NONE);
+            Scenario scenario = Scenario.ofPlot(seed, 4, driftMillionths, PlantedFault.NONE);
 
             Simulation.Result result = Simulation.run(scenario, (_, _, _) -> {}, plot);
 
@@ -72,7 +74,7 @@ class RingChangeTest {
         return Stream.of("join", "leave", "remove", "replace", "replace dead");
     }
 
-    private static void change(Director director, String what) {
+    private static void change(RingChangeScript director, String what) {
         switch (what) {
             case "join" -> director.join("m1");
             case "leave" -> director.leave("n2");
@@ -125,7 +127,7 @@ class RingChangeTest {
                     director.after(1_000, director.cluster()::beginStrongKeys);
                     new StrongClients(director.cluster(), new SplittableRandom(1)).start();
                     director.atEachEpoch(now -> {
-                        Undertaking change = now.undertaking();
+                        PendingRingChange change = now.undertaking();
                         if (change != null && begun.add(change.step())) {
                             director.tellDisk("n3", begun.size());
                         }
@@ -196,7 +198,7 @@ class RingChangeTest {
 
     @Test
     void ofTwoChangesAtOnceOneIsGranted() {
-        List<Decision> decisions = new ArrayList<>();
+        List<ProposalResult> decisions = new ArrayList<>();
         play(
                 director -> {
                     RingChange one = new RingChange.Leave(new NodeId("n1"), true);
@@ -209,8 +211,8 @@ class RingChangeTest {
                     assertThat(result.membership().ring().members()).hasSize(3);
                     assertThat(decisions).hasSize(2);
                     assertThat(decisions)
-                            .hasAtLeastOneElementOfType(Decision.Agreed.class)
-                            .hasAtLeastOneElementOfType(Decision.Rejected.class);
+                            .hasAtLeastOneElementOfType(ProposalResult.Agreed.class)
+                            .hasAtLeastOneElementOfType(ProposalResult.Rejected.class);
                     decisions.clear();
                 });
     }
@@ -250,7 +252,7 @@ class RingChangeTest {
     @MethodSource("changes")
     void clocksGainAndLoseWithinTheBoundWhileALeaseHolderIsCutOff(String what) {
         play(
-                Turnover.MAX_DRIFT_MILLIONTHS,
+                MembershipChurn.MAX_DRIFT_MILLIONTHS,
                 director -> {
                     director.atEachEpoch(_ ->
                             director.cutOff(List.of(director.anyBut(director.leader())), 4_000));

@@ -1,24 +1,24 @@
 package coterie.replication.simulation;
 
-import coterie.replication.message.Consensus;
+import coterie.replication.message.ConsensusMessage;
 import coterie.replication.message.Gossip;
 import coterie.replication.message.LeaseGrant;
 import coterie.replication.message.Message;
 import coterie.replication.message.MessageCodec;
-import coterie.replication.message.Position;
-import coterie.replication.message.Remember;
-import coterie.replication.message.Remembered;
+import coterie.replication.message.PeerReply;
+import coterie.replication.message.PeerRequest;
+import coterie.replication.message.PositionReport;
 import coterie.replication.message.RepairReply;
 import coterie.replication.message.RepairRequest;
-import coterie.replication.message.Reply;
-import coterie.replication.message.Request;
 import coterie.replication.message.RingReport;
+import coterie.replication.message.WitnessReply;
+import coterie.replication.message.WitnessRequest;
 import coterie.replication.shard.Event;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.Change;
-import coterie.storage.Held;
+import coterie.storage.RecordLookup;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.codec.MalformedException;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Writes down what nodes say and do, a line each, from the moment when it is told to begin. */
-final class Scribe implements Narrator {
+final class Scribe implements NodeObserver {
 
     /** What happens by the way, at times that chance decides. */
     private static final Set<Event> GOSSIP =
@@ -45,15 +45,15 @@ final class Scribe implements Narrator {
                     Event.LOCAL_HEALTH_RESTORED,
                     Event.STATES_EXCHANGED);
 
-    private final Schedule schedule;
-    private final Shorthand shorthand = new Shorthand();
+    private final TracedScheduler schedule;
+    private final TranscriptFormatter shorthand = new TranscriptFormatter();
     private final Map<Question, Integer> numbers = new TreeMap<>();
     private final List<String> lines = new ArrayList<>();
     private @Nullable PartitionId partition;
     private boolean recording;
     private long beganNanos;
 
-    Scribe(Schedule schedule) {
+    Scribe(TracedScheduler schedule) {
         this.schedule = schedule;
     }
 
@@ -83,7 +83,7 @@ final class Scribe implements Narrator {
     }
 
     /** The words that it uses. */
-    Shorthand shorthand() {
+    TranscriptFormatter shorthand() {
         return shorthand;
     }
 
@@ -117,7 +117,7 @@ final class Scribe implements Narrator {
     private void tell(String who, NodeId from, NodeId to, Packet packet) {
         Message message = decoded(packet);
         if (recording && !isLeftOut(to, message)) {
-            NodeId asker = message instanceof Request ? from : to;
+            NodeId asker = message instanceof PeerRequest ? from : to;
             int number =
                     numbers.computeIfAbsent(
                             new Question(asker, message.id()), _ -> numbers.size() + 1);
@@ -128,23 +128,23 @@ final class Scribe implements Narrator {
     private boolean isLeftOut(NodeId to, Message message) {
         return switch (message) {
             case Gossip _,
-                    Consensus _,
+                    ConsensusMessage _,
                     RingReport _,
                     LeaseGrant _,
-                    Position _,
-                    Remember _,
-                    Remembered _ ->
+                    PositionReport _,
+                    WitnessRequest _,
+                    WitnessReply _ ->
                     true;
             case RepairRequest<?> request ->
                     partition != null && !request.partition().equals(partition);
             case RepairReply reply ->
                     partition != null && !numbers.containsKey(new Question(to, reply.id()));
-            case Request<?> _, Reply _ -> false;
+            case PeerRequest<?> _, PeerReply _ -> false;
         };
     }
 
     @Override
-    public void read(NodeId node, Key key, Held held) {
+    public void read(NodeId node, Key key, RecordLookup held) {
         String state = held.verified() ? "" : ", unverified";
         line(node.value(), "reads " + key + " " + shorthand.of(held.siblings()) + state);
     }
@@ -162,7 +162,7 @@ final class Scribe implements Narrator {
             case Change.Remove _ -> line(node.value(), "removes " + key);
             case Change.Differs _ -> line(node.value(), "leaves " + key + " as it is");
             case Change.Dropped _ -> line(node.value(), "drops a hint of " + key);
-            case Change.Refuse rejection -> line(node.value(), "refuses " + rejection);
+            case Change.WriteRejection rejection -> line(node.value(), "refuses " + rejection);
         }
     }
 

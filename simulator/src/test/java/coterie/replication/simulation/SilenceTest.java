@@ -21,7 +21,7 @@ class SilenceTest {
     @ParameterizedTest(name = "{0} nodes")
     @ValueSource(ints = {4, 6})
     void isSeenByEachSideWithinFifteenSeconds(int size) {
-        Transcript cluster = new Transcript(size);
+        ClusterTranscript cluster = new ClusterTranscript(size);
         cluster.rest();
         List<NodeId> nodes =
                 List.of("n1", "n2", "n3", "n4", "n5", "n6").subList(0, size).stream()
@@ -44,13 +44,13 @@ class SilenceTest {
         assertThat(cluster.violations()).isEmpty();
     }
 
-    private static void cut(Transcript cluster, NodeId one, NodeId other) {
+    private static void cut(ClusterTranscript cluster, NodeId one, NodeId other) {
         cluster.network().cut(one, other);
         cluster.network().cut(other, one);
     }
 
-    private static void giveUp(Transcript cluster, NodeId node, NodeId peer) {
-        NodeProcess process = cluster.process(node.value());
+    private static void giveUp(ClusterTranscript cluster, NodeId node, NodeId peer) {
+        SimulatedProcess process = cluster.process(node.value());
         process.run(() -> process.node().disconnected(peer));
     }
 }

@@ -23,7 +23,7 @@ class SilentNodeTest {
 
     private static final int TIMEOUT_MILLIS = 550;
 
-    private final Transcript cluster = new Transcript(5);
+    private final ClusterTranscript cluster = new ClusterTranscript(5);
 
     @AfterEach
     void noRuleIsBroken() {

@@ -37,7 +37,7 @@ class SimulationTest {
         long answered = 0;
         long failed = 0;
         for (long seed : seeds) {
-            Scenario scenario = Scenario.of(seed, 0, shards, Fault.NONE);
+            Scenario scenario = Scenario.of(seed, 0, shards, PlantedFault.NONE);
 
             Simulation.Result once = Simulation.run(scenario);
             Simulation.Result again = Simulation.run(scenario);
@@ -53,7 +53,7 @@ class SimulationTest {
     @Test
     void findsNothingToComplainOfWhereNothingHappensButClients() {
         for (long seed = 1; seed <= QUIET_SEEDS; seed++) {
-            Scenario scenario = Scenario.of(seed, 0, 0, Fault.NONE).quiet();
+            Scenario scenario = Scenario.of(seed, 0, 0, PlantedFault.NONE).quiet();
 
             Simulation.Result result = Simulation.run(scenario);
 
@@ -70,13 +70,14 @@ class SimulationTest {
      */
     @Test
     void keepsEveryRuleInSeed54347() {
-        assertThat(Simulation.run(Scenario.of(54_347, 0, 0, Fault.NONE)).violations()).isEmpty();
+        assertThat(Simulation.run(Scenario.of(54_347, 0, 0, PlantedFault.NONE)).violations())
+                .isEmpty();
     }
 
     @Test
     void anotherSeedIsAnotherRun() {
-        assertThat(Simulation.run(Scenario.of(1, 0, 0, Fault.NONE)).traceHash())
-                .isNotEqualTo(Simulation.run(Scenario.of(2, 0, 0, Fault.NONE)).traceHash());
+        assertThat(Simulation.run(Scenario.of(1, 0, 0, PlantedFault.NONE)).traceHash())
+                .isNotEqualTo(Simulation.run(Scenario.of(2, 0, 0, PlantedFault.NONE)).traceHash());
     }
 
     @Test
@@ -84,7 +85,7 @@ class SimulationTest {
     @Tag("ordinary-seeds")
     void keepsEveryRuleOverManySeeds() {
         for (long seed : Seeds.ofLongRun(LONG_SEEDS)) {
-            Scenario scenario = Scenario.of(seed, 0, 0, Fault.NONE);
+            Scenario scenario = Scenario.of(seed, 0, 0, PlantedFault.NONE);
 
             assertThat(Simulation.run(scenario).violations()).as("seed %d", seed).isEmpty();
         }

@@ -24,7 +24,7 @@ final class StrongClients {
     private static final int KEYS = 12;
     private static final long LONGEST_NANOS = 3_000 * Scenario.MILLIS;
 
-    private final Cluster cluster;
+    private final SimulatedCluster cluster;
     private final SplittableRandom random;
     private final Map<Key, StrongHistory> histories = new TreeMap<>();
     private final List<Key> keys =
@@ -32,7 +32,7 @@ final class StrongClients {
                     .mapToObj(i -> Key.of("strong", ("k" + i).getBytes(UTF_8)))
                     .toList();
 
-    StrongClients(Cluster cluster, SplittableRandom random) {
+    StrongClients(SimulatedCluster cluster, SplittableRandom random) {
         this.cluster = cluster;
         this.random = random;
     }
@@ -85,7 +85,7 @@ final class StrongClients {
 
     private void ask(
             Key key, StrongHistory.Asked asked, long timeoutNanos, Consumer<Boolean> done) {
-        NodeProcess process = cluster.servers().get(random.nextInt(cluster.servers().size()));
+        SimulatedProcess process = cluster.servers().get(random.nextInt(cluster.servers().size()));
         ClientRequest request =
                 new ClientRequest(cluster, process, key + " " + asked.change(), timeoutNanos);
         process.node()

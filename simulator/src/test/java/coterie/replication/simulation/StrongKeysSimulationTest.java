@@ -27,7 +27,7 @@ class StrongKeysSimulationTest {
     private static final int CHANGES = 3;
 
     private final Set<Event> seen = EnumSet.noneOf(Event.class);
-    private final Set<Mishap> mishaps = EnumSet.noneOf(Mishap.class);
+    private final Set<CoverageEvent> mishaps = EnumSet.noneOf(CoverageEvent.class);
 
     private void run(Seeds seeds) {
         List<String> wrong = new ArrayList<>();
@@ -57,7 +57,8 @@ class StrongKeysSimulationTest {
 
     private static Simulation.Result run(long seed, List<StrongPlot> plots) {
         Scenario scenario =
-                Scenario.ofChanges(seed, seed % SHARE_OF_CHANGES == 0 ? CHANGES : 0, Fault.NONE);
+                Scenario.ofChanges(
+                        seed, seed % SHARE_OF_CHANGES == 0 ? CHANGES : 0, PlantedFault.NONE);
         return Simulation.runUntilHealing(
                 scenario,
                 (_, _, _) -> {},
@@ -78,7 +79,7 @@ class StrongKeysSimulationTest {
         run(CI_SEEDS);
 
         assertThat(seen).containsAll(CoverageTest.OF_STRONG_KEYS);
-        assertThat(mishaps).contains(Mishap.DISK_PUT_BACK);
+        assertThat(mishaps).contains(CoverageEvent.DISK_PUT_BACK);
     }
 
     @Test

@@ -2,13 +2,13 @@ package coterie.replication.simulation;
 
 import coterie.replication.agreed.Command;
 import coterie.replication.api.StrongStatus;
-import coterie.replication.transaction.Workload;
+import coterie.replication.transaction.TransactionWorkload;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.table.CellRows;
-import coterie.storage.table.Table;
+import coterie.storage.table.ShardTable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -31,7 +31,7 @@ final class StrongPlot {
 
     private static final int LAST_TURNS = 200;
 
-    private final Cluster cluster;
+    private final SimulatedCluster cluster;
     private final SplittableRandom random;
     private final StrongClients clients;
     private final TransactionClients transactions;
@@ -39,7 +39,7 @@ final class StrongPlot {
     private @Nullable List<String> beforeLoss;
     private int lossTurns;
 
-    StrongPlot(Cluster cluster) {
+    StrongPlot(SimulatedCluster cluster) {
         this.cluster = cluster;
         this.random = new SplittableRandom(cluster.scenario().seed());
         this.clients = new StrongClients(cluster, random.split());
@@ -52,12 +52,12 @@ final class StrongPlot {
         transactions.start();
         turn();
         if (cluster.scenario().seed() % 3 == 1) {
-            putBack(new OldCopies(cluster, new Wipes(cluster, random), random));
+            putBack(new DiskRollbacks(cluster, new DiskWipes(cluster, random), random));
         }
     }
 
     /** At any moment, also during ring changes and after disks were replaced. */
-    private void putBack(OldCopies copies) {
+    private void putBack(DiskRollbacks copies) {
         if (!cluster.isHealing()) {
             Machine machine = copies.strikeWhereOneRemembers();
             if (machine != null) {
@@ -85,14 +85,14 @@ final class StrongPlot {
 
     private void damage() {
         Machine machine = cluster.machines().get(random.nextInt(cluster.machines().size()));
-        List<Key> keys = random.nextInt(5) == 0 ? Workload.KEYS : clients.keys();
+        List<Key> keys = random.nextInt(5) == 0 ? TransactionWorkload.KEYS : clients.keys();
         Key key = keys.get(random.nextInt(keys.size()));
         PartitionId partition = cluster.partitioner().of(key);
         byte[] row =
                 random.nextInt(20) == 0
                         ? CellRows.ownKey(partition)
                         : KeyCodec.recordKey(partition, key);
-        if (machine.disks().disk(machine.disks().shardOf(key)).corrupt(Table.CELLS, row)) {
+        if (machine.disks().disk(machine.disks().shardOf(key)).corrupt(ShardTable.CELLS, row)) {
             cluster.schedule().note("damage", machine.id() + " " + key + " " + row.length);
             damaged.add(machine.id());
         }
@@ -141,7 +141,7 @@ final class StrongPlot {
     /** Reads all keys once the ring has come to rest, and says what is wrong. */
     List<String> finish() {
         Set<Key> unread = new TreeSet<>(clients.keys());
-        unread.addAll(Workload.KEYS);
+        unread.addAll(TransactionWorkload.KEYS);
         for (int turn = 0; turn < LAST_TURNS && !(unread.isEmpty() && isAtRest()); turn++) {
             if (isAtRest()) {
                 read(unread);
@@ -175,9 +175,9 @@ final class StrongPlot {
                         key, isAnswered -> unread.removeIf(one -> isAnswered && one.equals(key)));
             }
         }
-        if (unread.containsAll(Workload.KEYS)) {
+        if (unread.containsAll(TransactionWorkload.KEYS)) {
             transactions.read(isAnswered ->
-                    unread.removeIf(one -> isAnswered && Workload.KEYS.contains(one)));
+                    unread.removeIf(one -> isAnswered && TransactionWorkload.KEYS.contains(one)));
         }
     }
 

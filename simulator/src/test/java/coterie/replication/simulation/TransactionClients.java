@@ -2,28 +2,28 @@ package coterie.replication.simulation;
 
 import coterie.replication.api.Failure;
 import coterie.replication.transaction.TransactionHistory;
-import coterie.replication.transaction.Workload;
+import coterie.replication.transaction.TransactionWorkload;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Clients who run a {@link Workload} on whole nodes, and send each transaction again until it has
- * an outcome.
+ * Clients who run a {@link TransactionWorkload} on whole nodes, and send each transaction again
+ * until it has an outcome.
  */
 final class TransactionClients {
 
     private static final int CLIENTS = 3;
     private static final long LONGEST_NANOS = 4_000 * Scenario.MILLIS;
 
-    private final Cluster cluster;
+    private final SimulatedCluster cluster;
     private final SplittableRandom random;
     private final TransactionHistory history;
 
-    TransactionClients(Cluster cluster, SplittableRandom random) {
+    TransactionClients(SimulatedCluster cluster, SplittableRandom random) {
         this.cluster = cluster;
         this.random = random;
-        this.history = new TransactionHistory(Workload.of(random.nextLong()));
+        this.history = new TransactionHistory(TransactionWorkload.of(random.nextLong()));
     }
 
     void start() {
@@ -59,7 +59,7 @@ final class TransactionClients {
     }
 
     private void send(TransactionHistory.Asked asked, long timeoutNanos, Consumer<Boolean> done) {
-        NodeProcess process = cluster.servers().get(random.nextInt(cluster.servers().size()));
+        SimulatedProcess process = cluster.servers().get(random.nextInt(cluster.servers().size()));
         ClientRequest request = new ClientRequest(cluster, process, asked.toString(), timeoutNanos);
         asked.send(
                 process.node(),

@@ -2,7 +2,7 @@ package coterie.replication.strong;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.Troupe;
+import coterie.replication.ScriptedCluster;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.lock.LockName;
@@ -26,7 +26,7 @@ class LockExpiryTest {
     private static final LockName NAME = new LockName("jobs/nightly:1");
     private static final Duration TTL = Duration.ofSeconds(2);
 
-    private final Troupe troupe = StrongTroupe.founded(4);
+    private final ScriptedCluster troupe = StrongScriptedCluster.founded(4);
     private final RandomGenerator random = new SplittableRandom(1);
 
     /** Each request has its own {@link Locks}, whose clock stands still. */
@@ -54,8 +54,9 @@ class LockExpiryTest {
                     }
                 };
         List<LockOutcome> outcomes = new ArrayList<>();
-        new Locks(port).request(request, StrongTroupe.TIMEOUT_NANOS, () -> true, outcomes::add);
-        return StrongTroupe.first(troupe, outcomes);
+        new Locks(port)
+                .request(request, StrongScriptedCluster.TIMEOUT_NANOS, () -> true, outcomes::add);
+        return StrongScriptedCluster.first(troupe, outcomes);
     }
 
     private LockOutcome take(String node, String owner) {

@@ -1,16 +1,16 @@
 package coterie.replication.strong;
 
-import static coterie.replication.strong.StrongTroupe.ask;
-import static coterie.replication.strong.StrongTroupe.cells;
-import static coterie.replication.strong.StrongTroupe.change;
-import static coterie.replication.strong.StrongTroupe.primaries;
-import static coterie.replication.strong.StrongTroupe.read;
-import static coterie.replication.strong.StrongTroupe.send;
-import static coterie.replication.strong.StrongTroupe.sweep;
-import static coterie.replication.strong.StrongTroupe.write;
+import static coterie.replication.strong.StrongScriptedCluster.ask;
+import static coterie.replication.strong.StrongScriptedCluster.cells;
+import static coterie.replication.strong.StrongScriptedCluster.change;
+import static coterie.replication.strong.StrongScriptedCluster.primaries;
+import static coterie.replication.strong.StrongScriptedCluster.read;
+import static coterie.replication.strong.StrongScriptedCluster.send;
+import static coterie.replication.strong.StrongScriptedCluster.sweep;
+import static coterie.replication.strong.StrongScriptedCluster.write;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.Troupe;
+import coterie.replication.ScriptedCluster;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest.Change;
 import coterie.replication.message.RegisterRequest;
@@ -25,7 +25,7 @@ class RequestIdTest {
 
     private static final List<String> NODES = List.of("n1", "n2", "n3");
 
-    private final Troupe troupe = StrongTroupe.founded(NODES.size());
+    private final ScriptedCluster troupe = StrongScriptedCluster.founded(NODES.size());
 
     @Test
     void aWriteThatIsSentAgainDoesNotUndoALaterOne() {
@@ -90,7 +90,7 @@ class RequestIdTest {
                         .mapToObj(i -> ask(troupe, "n1", "k", write("v", "id" + i)))
                         .toList();
         change(troupe, "n1", "k", null);
-        troupe.pass(KeyCell.RECEIPT_MILLIS - 20_000);
+        troupe.pass(RegisterCell.RECEIPT_MILLIS - 20_000);
         sweep(troupe, NODES);
         assertThat(ask(troupe, "n2", "k", write("v", "id0"))).isEqualTo(answers.getFirst());
         assertThat(ask(troupe, "n2", "k", write("v", "id19"))).isEqualTo(answers.getLast());
@@ -106,7 +106,7 @@ class RequestIdTest {
         StrongOutcome answer = ask(troupe, "n1", "k", write("v", "a"));
         change(troupe, "n1", "k", null);
 
-        troupe.jumpWallClocks(2 * KeyCell.RECEIPT_MILLIS);
+        troupe.jumpWallClocks(2 * RegisterCell.RECEIPT_MILLIS);
         sweep(troupe, NODES);
 
         assertThat(ask(troupe, "n2", "k", write("v", "a"))).isEqualTo(answer);

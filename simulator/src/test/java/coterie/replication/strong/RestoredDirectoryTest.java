@@ -1,12 +1,12 @@
 package coterie.replication.strong;
 
-import static coterie.replication.strong.StrongTroupe.change;
-import static coterie.replication.strong.StrongTroupe.read;
+import static coterie.replication.strong.StrongScriptedCluster.change;
+import static coterie.replication.strong.StrongScriptedCluster.read;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.Troupe;
-import coterie.replication.message.Position;
-import coterie.replication.message.Remember;
+import coterie.replication.ScriptedCluster;
+import coterie.replication.message.PositionReport;
+import coterie.replication.message.WitnessRequest;
 import coterie.replication.shard.Event;
 import coterie.ring.RingChange;
 import java.util.List;
@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Strong keys stay linearizable when one node's data directory is restored from a copy. */
 class RestoredDirectoryTest {
 
-    private final Troupe troupe = StrongTroupe.founded(3);
+    private final ScriptedCluster troupe = StrongScriptedCluster.founded(3);
 
     @BeforeEach
     void write() {
@@ -28,7 +28,7 @@ class RestoredDirectoryTest {
 
     private void start(String... nodes) {
         for (String node : nodes) {
-            StrongTroupe.start(troupe, node);
+            StrongScriptedCluster.start(troupe, node);
         }
         troupe.pass(6_000);
     }
@@ -46,7 +46,7 @@ class RestoredDirectoryTest {
     private void restoreSnapshotOfN1AfterAWriteThrough(String coordinator) {
         troupe.stop("n3");
         troupe.pass(5_000);
-        Troupe.Folder snapshot = troupe.copy("n1");
+        ScriptedCluster.DirectoryCopy snapshot = troupe.copy("n1");
         change(troupe, coordinator, "k", "new");
         troupe.crash("n1");
         troupe.putBack("n1", snapshot);
@@ -69,8 +69,8 @@ class RestoredDirectoryTest {
     @Test
     void withoutPositionsTheSameSnapshotLosesAnAcknowledgedWrite() {
         troupe.onArrival((_, message) ->
-                !(message instanceof Position
-                        || (message instanceof Remember told && told.life() != 0)));
+                !(message instanceof PositionReport
+                        || (message instanceof WitnessRequest told && told.life() != 0)));
 
         restoreSnapshotOfN1AfterAWriteThrough("n2");
 
@@ -81,7 +81,7 @@ class RestoredDirectoryTest {
     private void restoreN1WhileItsOnlyWitnessIsDown(boolean copiesFiles) {
         troupe.stop("n3");
         troupe.stop("n1");
-        Troupe.Folder copy = troupe.copy("n1");
+        ScriptedCluster.DirectoryCopy copy = troupe.copy("n1");
         start("n1");
         change(troupe, "n2", "k", "new");
         troupe.stop("n1");
@@ -98,7 +98,7 @@ class RestoredDirectoryTest {
         restoreN1WhileItsOnlyWitnessIsDown(true);
         restart("n1");
 
-        assertThat(troupe.node("n1").awaitedMembers()).containsExactly(Troupe.id("n2"));
+        assertThat(troupe.node("n1").awaitedMembers()).containsExactly(ScriptedCluster.id("n2"));
         assertThat(read(troupe, "n3", "k")).isNotIn("old", "new");
 
         start("n2");
@@ -141,7 +141,7 @@ class RestoredDirectoryTest {
     void aCopyDoesNotWaitForAMemberThatIsBeingRemoved() {
         moveN1WhileN2IsDead();
 
-        troupe.begin(new RingChange.Remove(Troupe.id("n2"), true));
+        troupe.begin(new RingChange.Remove(ScriptedCluster.id("n2"), true));
 
         assertThat(troupe.node("n1").awaitedMembers()).isEmpty();
     }
@@ -162,7 +162,7 @@ class RestoredDirectoryTest {
 
     @Test
     void aRestoredWitnessDoesNotAccuseANodeThatHasSinceGotANewDisk() {
-        Troupe.Folder copy = troupe.copy("n3");
+        ScriptedCluster.DirectoryCopy copy = troupe.copy("n3");
         restart("n2");
         troupe.stop("n2");
         troupe.wipe("n2");

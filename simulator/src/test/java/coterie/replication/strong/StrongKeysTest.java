@@ -3,7 +3,7 @@ package coterie.replication.strong;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.Troupe;
+import coterie.replication.ScriptedCluster;
 import coterie.replication.api.Failure;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongOutcome.Absent;
@@ -14,10 +14,10 @@ import coterie.replication.api.StrongOutcome.Found;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.StrongRequest.Change;
 import coterie.replication.message.RegisterRequest;
+import coterie.replication.register.AcceptorRequest;
 import coterie.replication.register.Ballot;
 import coterie.replication.register.Condition;
-import coterie.replication.register.Fence;
-import coterie.replication.register.Question;
+import coterie.replication.register.FencingToken;
 import coterie.replication.register.Version;
 import coterie.replication.shard.Event;
 import coterie.ring.Key;
@@ -36,7 +36,7 @@ class StrongKeysTest {
     private static final Key KEY = Key.of("b", "k".getBytes(UTF_8));
     private static final long TIMEOUT_NANOS = 5_000_000_000L;
 
-    private final Troupe troupe = StrongTroupe.founded(NODES.size());
+    private final ScriptedCluster troupe = StrongScriptedCluster.founded(NODES.size());
 
     private static Content text(String text) {
         return new Content("text/plain", text.getBytes(UTF_8));
@@ -46,7 +46,8 @@ class StrongKeysTest {
         return ask(node, change, null);
     }
 
-    private List<StrongOutcome> ask(String node, @Nullable Change change, @Nullable Fence fence) {
+    private List<StrongOutcome> ask(
+            String node, @Nullable Change change, @Nullable FencingToken fence) {
         List<StrongOutcome> outcomes = new ArrayList<>();
         StrongRequest request = new StrongRequest(KEY, change, fence, TIMEOUT_NANOS);
         troupe.node(node).strong(request, outcomes::add);
@@ -57,7 +58,7 @@ class StrongKeysTest {
         return done(node, change, null);
     }
 
-    private StrongOutcome done(String node, @Nullable Change change, @Nullable Fence fence) {
+    private StrongOutcome done(String node, @Nullable Change change, @Nullable FencingToken fence) {
         List<StrongOutcome> outcomes = ask(node, change, fence);
         troupe.pass(TIMEOUT_NANOS / 1_000_000 + 100);
         assertThat(outcomes).hasSize(1);
@@ -104,8 +105,8 @@ class StrongKeysTest {
         Version version = put("n1", Condition.Always.ALWAYS, "one");
         long token = 0;
         for (String reader : NODES) {
-            Fence old = new Fence("lock", token);
-            Fence taken = new Fence("lock", ++token);
+            FencingToken old = new FencingToken("lock", token);
+            FencingToken taken = new FencingToken("lock", ++token);
             assertThat(done(reader, null, taken)).isEqualTo(new Found(version, text("one")));
             for (String late : NODES) {
                 Change change = new Change(Condition.Always.ALWAYS, text("late"));
@@ -171,7 +172,7 @@ class StrongKeysTest {
     @Test
     void withoutAMajorityNothingIsAnswered() {
         List<String> primaries =
-                Troupe.primaries(troupe.membership().ring(), KEY, 3).stream()
+                ScriptedCluster.primaries(troupe.membership().ring(), KEY, 3).stream()
                         .map(NodeId::value)
                         .toList();
         put(primaries.getFirst(), Condition.Always.ALWAYS, "kept");
@@ -191,7 +192,7 @@ class StrongKeysTest {
         Version version = put("n1", Condition.Always.ALWAYS, "before");
         troupe.join("n5");
         troupe.start("n5");
-        StrongTroupe.register(troupe, "n5");
+        StrongScriptedCluster.register(troupe, "n5");
         troupe.pass(1_000);
         for (int step = 0; step < 3; step++) {
             for (String node : NODES) {
@@ -212,48 +213,51 @@ class StrongKeysTest {
 
     @Test
     void aSecondWriteTakesOneRoundAndAReadOneRequest() {
-        String proposer = StrongTroupe.primaries(troupe, "k").getFirst();
-        StrongTroupe.change(troupe, proposer, "k", "one");
-        StrongTroupe.change(troupe, proposer, "k", "two");
-        assertThat(StrongTroupe.read(troupe, proposer, "k")).isEqualTo("two");
+        String proposer = StrongScriptedCluster.primaries(troupe, "k").getFirst();
+        StrongScriptedCluster.change(troupe, proposer, "k", "one");
+        StrongScriptedCluster.change(troupe, proposer, "k", "two");
+        assertThat(StrongScriptedCluster.read(troupe, proposer, "k")).isEqualTo("two");
 
         assertThat(troupe.count(Event.STRONG_PREPARE)).isOne();
         assertThat(troupe.said(proposer, RegisterRequest.Ask.class))
                 .extracting(RegisterRequest.Ask::request)
                 .hasSize(2 + 2 + 2 + 1)
-                .endsWith(Question.Read.OUTLINE);
+                .endsWith(AcceptorRequest.Read.OUTLINE);
     }
 
     @Test
     void aCachedBallotIsUsedOnceAlsoWhereItsRoundComesToNothing() {
-        List<String> primaries = StrongTroupe.primaries(troupe, "k");
+        List<String> primaries = StrongScriptedCluster.primaries(troupe, "k");
         String proposer = primaries.getFirst();
-        StrongTroupe.change(troupe, proposer, "k", "first");
+        StrongScriptedCluster.change(troupe, proposer, "k", "first");
         Ballot cached = accepts(proposer).getLast().next();
         // Only the proposer's own replica votes in the cached ballot, so it is in no message.
         primaries.subList(1, 3).forEach(troupe::crash);
-        assertThat(done(proposer, StrongTroupe.write("lost", null))).isInstanceOf(Failure.class);
-        primaries.subList(1, 3).forEach(node -> StrongTroupe.start(troupe, node));
+        assertThat(done(proposer, StrongScriptedCluster.write("lost", null)))
+                .isInstanceOf(Failure.class);
+        primaries.subList(1, 3).forEach(node -> StrongScriptedCluster.start(troupe, node));
 
-        StrongTroupe.change(troupe, proposer, "k", "last");
+        StrongScriptedCluster.change(troupe, proposer, "k", "last");
 
-        assertThat(accepts(proposer)).extracting(Question.Accept::ballot).doesNotContain(cached);
+        assertThat(accepts(proposer))
+                .extracting(AcceptorRequest.Accept::ballot)
+                .doesNotContain(cached);
     }
 
-    private List<Question.Accept> accepts(String proposer) {
+    private List<AcceptorRequest.Accept> accepts(String proposer) {
         return troupe.said(proposer, RegisterRequest.Ask.class).stream()
                 .map(RegisterRequest.Ask::request)
-                .filter(Question.Accept.class::isInstance)
-                .map(Question.Accept.class::cast)
+                .filter(AcceptorRequest.Accept.class::isInstance)
+                .map(AcceptorRequest.Accept.class::cast)
                 .toList();
     }
 
     @Test
     void aNodeThatDoesNotKnowTheCopiesAsksNobody() {
-        Troupe fresh = new Troupe(5, 4);
+        ScriptedCluster fresh = new ScriptedCluster(5, 4);
         fresh.node("n1").findDisk(_ -> {});
 
-        assertThat(StrongTroupe.read(fresh, "n1", "k")).isEqualTo("NotReady");
+        assertThat(StrongScriptedCluster.read(fresh, "n1", "k")).isEqualTo("NotReady");
         assertThat(fresh.said("n1", RegisterRequest.Ask.class)).isEmpty();
     }
 }

@@ -1,16 +1,16 @@
 package coterie.replication.strong;
 
-import static coterie.replication.strong.StrongTroupe.NODES;
+import static coterie.replication.strong.StrongScriptedCluster.NODES;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.Troupe;
+import coterie.replication.ScriptedCluster;
 import coterie.replication.api.ListRequest;
 import coterie.replication.register.Ballot;
-import coterie.replication.register.Memory;
 import coterie.replication.register.PartitionState;
+import coterie.replication.register.RecentWrites;
 import coterie.replication.register.Register;
 import coterie.replication.register.Register.Knowledge;
-import coterie.replication.register.State;
+import coterie.replication.register.RegisterState;
 import coterie.ring.Key;
 import coterie.storage.CellListener;
 import coterie.storage.CellProbe;
@@ -29,10 +29,10 @@ class StrongListingOfLostRegistersTest {
     private static final List<String> KEYS =
             IntStream.range(10, 30).mapToObj(i -> "k" + i).toList();
 
-    private final Troupe troupe = StrongTroupe.founded(NODES.size());
+    private final ScriptedCluster troupe = StrongScriptedCluster.founded(NODES.size());
 
     private void putAll(String node) {
-        KEYS.forEach(key -> StrongTroupe.change(troupe, node, key, "v"));
+        KEYS.forEach(key -> StrongScriptedCluster.change(troupe, node, key, "v"));
     }
 
     private void putAllWithout(String absent) {
@@ -43,19 +43,19 @@ class StrongListingOfLostRegistersTest {
     }
 
     private List<String> listed(String node) {
-        return StrongTroupe.listed(troupe, node, "", ListRequest.MAX_LIMIT);
+        return StrongScriptedCluster.listed(troupe, node, "", ListRequest.MAX_LIMIT);
     }
 
     /** Has a replica hold something else under a key than it should. */
     private void spoil(String node, String name, UnaryOperator<Register> change) {
-        Key key = StrongTroupe.key(name);
+        Key key = StrongScriptedCluster.key(name);
         edit(
                 node,
                 key,
                 (cells, _) -> {
-                    KeyCell held = KeyCell.of(cells.get(key));
+                    RegisterCell held = RegisterCell.of(cells.get(key));
                     if (held != null) {
-                        new KeyCell(0, change.apply(held.register())).putTo(cells, key);
+                        new RegisterCell(0, change.apply(held.register())).putTo(cells, key);
                     }
                 });
     }
@@ -65,7 +65,7 @@ class StrongListingOfLostRegistersTest {
         Function<Cells, Boolean> edit =
                 cells -> {
                     PartitionState partition =
-                            new Acceptors(troupe.membership().epoch().value(), true, 0)
+                            new CellAcceptors(troupe.membership().epoch().value(), true, 0)
                                     .partition(cells.own());
                     if (partition != null) {
                         change.accept(cells, partition);
@@ -104,8 +104,11 @@ class StrongListingOfLostRegistersTest {
                                     Ballot.NONE,
                                     false,
                                     Knowledge.DAMAGED,
-                                    new State(
-                                            null, null, null, new Memory(List.of(), Ballot.NONE))));
+                                    new RegisterState(
+                                            null,
+                                            null,
+                                            null,
+                                            new RecentWrites(List.of(), Ballot.NONE))));
         }
 
         for (String node : NODES) {
@@ -139,9 +142,9 @@ class StrongListingOfLostRegistersTest {
         for (String key : KEYS) {
             edit(
                     "n2",
-                    StrongTroupe.key(key),
+                    StrongScriptedCluster.key(key),
                     (cells, partition) ->
-                            OwnCell.put(
+                            PartitionCell.put(
                                     cells,
                                     new PartitionState(
                                             partition.epoch(),

@@ -1,14 +1,14 @@
 package coterie.replication.strong;
 
-import static coterie.replication.strong.StrongTroupe.NODES;
-import static coterie.replication.strong.StrongTroupe.TIMEOUT_NANOS;
-import static coterie.replication.strong.StrongTroupe.change;
-import static coterie.replication.strong.StrongTroupe.first;
-import static coterie.replication.strong.StrongTroupe.founded;
-import static coterie.replication.strong.StrongTroupe.page;
+import static coterie.replication.strong.StrongScriptedCluster.NODES;
+import static coterie.replication.strong.StrongScriptedCluster.TIMEOUT_NANOS;
+import static coterie.replication.strong.StrongScriptedCluster.change;
+import static coterie.replication.strong.StrongScriptedCluster.first;
+import static coterie.replication.strong.StrongScriptedCluster.founded;
+import static coterie.replication.strong.StrongScriptedCluster.page;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.Troupe;
+import coterie.replication.ScriptedCluster;
 import coterie.replication.api.Failure;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
@@ -30,14 +30,14 @@ class StrongListingTest {
             IntStream.range(10, 30).mapToObj(i -> "k" + i).toList();
     private static final int ALL = ListRequest.MAX_LIMIT;
 
-    private final Troupe troupe = founded(NODES.size());
+    private final ScriptedCluster troupe = founded(NODES.size());
 
     private void putAll() {
         KEYS.forEach(key -> change(troupe, "n1", key, "v"));
     }
 
     private List<String> listed(String node) {
-        return StrongTroupe.listed(troupe, node, "", ALL);
+        return StrongScriptedCluster.listed(troupe, node, "", ALL);
     }
 
     @Test
@@ -51,7 +51,7 @@ class StrongListingTest {
         for (String node : NODES) {
             assertThat(listed(node)).as("asked at %s", node).isEqualTo(left);
         }
-        assertThat(StrongTroupe.listed(troupe, "n4", "k2", 3))
+        assertThat(StrongScriptedCluster.listed(troupe, "n4", "k2", 3))
                 .isEqualTo(left.stream().filter(key -> key.startsWith("k2")).toList());
         assertThat(page(troupe, "n1", "", left.size(), null))
                 .extracting(page -> ((ListOutcome.Listed) page).next())
@@ -157,7 +157,7 @@ class StrongListingTest {
         putAll();
         troupe.join("n5");
         troupe.start("n5");
-        StrongTroupe.register(troupe, "n5");
+        StrongScriptedCluster.register(troupe, "n5");
         for (int step = 0; step < 3; step++) {
             for (String node : NODES) {
                 assertThat(listed(node)).as("%s at step %d", node, step).isEqualTo(KEYS);
@@ -194,7 +194,7 @@ class StrongListingTest {
         change(troupe, "n1", "e", "v");
 
         int before = requests();
-        assertThat(StrongTroupe.listed(troupe, "n1", "", 1)).containsExactly("e");
+        assertThat(StrongScriptedCluster.listed(troupe, "n1", "", 1)).containsExactly("e");
         assertThat(requests() - before).isLessThan(100);
     }
 
@@ -240,7 +240,7 @@ class StrongListingTest {
                 150,
                 Schedule::from,
                 schedule -> {
-                    Troupe cluster = founded(schedule.nodes());
+                    ScriptedCluster cluster = founded(schedule.nodes());
                     SortedSet<String> model = new TreeSet<>();
                     boolean isAway = false;
                     for (int i = 0; i < schedule.steps().size(); i++) {
@@ -264,7 +264,9 @@ class StrongListingTest {
                     }
                     for (String node : NODES.subList(0, schedule.nodes())) {
                         if (!isAway || !node.equals(schedule.absent())) {
-                            assertThat(StrongTroupe.listed(cluster, node, "", schedule.limit()))
+                            assertThat(
+                                            StrongScriptedCluster.listed(
+                                                    cluster, node, "", schedule.limit()))
                                     .as("asked at %s", node)
                                     .containsExactlyElementsOf(model);
                         }

@@ -1,32 +1,32 @@
 package coterie.replication.strong;
 
-import static coterie.replication.strong.StrongTroupe.cells;
-import static coterie.replication.strong.StrongTroupe.change;
-import static coterie.replication.strong.StrongTroupe.first;
-import static coterie.replication.strong.StrongTroupe.key;
-import static coterie.replication.strong.StrongTroupe.primaries;
-import static coterie.replication.strong.StrongTroupe.read;
-import static coterie.replication.strong.StrongTroupe.send;
-import static coterie.replication.strong.StrongTroupe.start;
-import static coterie.replication.strong.StrongTroupe.sweep;
-import static coterie.replication.strong.StrongTroupe.write;
+import static coterie.replication.strong.StrongScriptedCluster.cells;
+import static coterie.replication.strong.StrongScriptedCluster.change;
+import static coterie.replication.strong.StrongScriptedCluster.first;
+import static coterie.replication.strong.StrongScriptedCluster.key;
+import static coterie.replication.strong.StrongScriptedCluster.primaries;
+import static coterie.replication.strong.StrongScriptedCluster.read;
+import static coterie.replication.strong.StrongScriptedCluster.send;
+import static coterie.replication.strong.StrongScriptedCluster.start;
+import static coterie.replication.strong.StrongScriptedCluster.sweep;
+import static coterie.replication.strong.StrongScriptedCluster.write;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.Troupe;
+import coterie.replication.ScriptedCluster;
 import coterie.replication.agreed.Command;
 import coterie.replication.api.Failure;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongStatus;
 import coterie.replication.message.RegisterRequest;
-import coterie.replication.message.Remembered;
+import coterie.replication.message.WitnessReply;
 import coterie.replication.register.Register;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.PartitionId;
 import coterie.ring.RingChange;
 import coterie.storage.table.CellRows;
-import coterie.storage.table.Table;
+import coterie.storage.table.ShardTable;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -38,14 +38,14 @@ class StrongRepairTest {
     private static final List<String> NODES = List.of("n1", "n2", "n3");
 
     /** After which a node has swept of its own accord. */
-    private static final long SWEPT_MILLIS = 3 * Sweeps.SETTLE_NANOS / 1_000_000;
+    private static final long SWEPT_MILLIS = 3 * SweepScheduler.SETTLE_NANOS / 1_000_000;
 
-    private final Troupe troupe = StrongTroupe.founded(NODES.size());
+    private final ScriptedCluster troupe = StrongScriptedCluster.founded(NODES.size());
 
     /** The values that the node has voted for, or heard of. */
     private List<String> values(String node) {
         return cells(troupe, node).stream()
-                .flatMap(one -> Stream.ofNullable(KeyCell.of(one.cell())))
+                .flatMap(one -> Stream.ofNullable(RegisterCell.of(one.cell())))
                 .flatMap(cell -> Stream.ofNullable(cell.register().state().content()))
                 .map(content -> new String(content.bytes(), UTF_8))
                 .toList();
@@ -130,7 +130,7 @@ class StrongRepairTest {
     void replicasThatSkipEpochsKeepTheirRegisters() {
         change(troupe, "n1", "k", "v");
 
-        troupe.agree(new Command.GoOn(new Epoch(1_000_000)));
+        troupe.agree(new Command.NewGeneration(new Epoch(1_000_000)));
 
         assertThat(read(troupe, "n1", "k")).isEqualTo("v");
     }
@@ -141,7 +141,7 @@ class StrongRepairTest {
         change(troupe, "n1", "k", "v");
         start(troupe, "n3");
 
-        troupe.begin(new RingChange.Leave(Troupe.id("n1"), true));
+        troupe.begin(new RingChange.Leave(ScriptedCluster.id("n1"), true));
         troupe.pass(3_000);
 
         assertThat(troupe.node("n3").strongStatus()).isEqualTo(StrongStatus.NONE);
@@ -150,7 +150,8 @@ class StrongRepairTest {
 
     private void reshape(String node, int weight) {
         troupe.begin(
-                new RingChange.Reshape(new Member(Troupe.id(node), Member.DEFAULT_ZONE, weight)));
+                new RingChange.Reshape(
+                        new Member(ScriptedCluster.id(node), Member.DEFAULT_ZONE, weight)));
         for (int step = 0; step < 2; step++) {
             troupe.pass(2_000);
             troupe.advance();
@@ -215,14 +216,14 @@ class StrongRepairTest {
     void anOldDirectoryThatNoMemberHasAnsweredYetCountsInNoQuorum() {
         change(troupe, "n1", "k", "old");
         troupe.stop("n1");
-        Troupe.Folder backup = troupe.copy("n1");
+        ScriptedCluster.DirectoryCopy backup = troupe.copy("n1");
         start(troupe, "n1");
         troupe.crash("n2");
         change(troupe, "n1", "k", "new");
         List.of("n1", "n3").forEach(troupe::crash);
         troupe.putBack("n1", backup);
-        troupe.onArrival(
-                (to, message) -> !(message instanceof Remembered && to.equals(Troupe.id("n1"))));
+        troupe.onArrival((to, message) ->
+                !(message instanceof WitnessReply && to.equals(ScriptedCluster.id("n1"))));
         List.of("n1", "n2").forEach(node -> start(troupe, node));
         troupe.pass(10_000);
 
@@ -236,12 +237,12 @@ class StrongRepairTest {
 
     @Test
     void theLastOfTwoWaitsForNoAnswerOfTheOneThatIsRemoved() {
-        Troupe pair = StrongTroupe.founded(2);
+        ScriptedCluster pair = StrongScriptedCluster.founded(2);
         change(pair, "n1", "k", "v");
         List.of("n1", "n2").forEach(pair::crash);
         start(pair, "n1");
 
-        pair.begin(new RingChange.Remove(Troupe.id("n2"), true));
+        pair.begin(new RingChange.Remove(ScriptedCluster.id("n2"), true));
         pair.allMayFetch();
         pair.pass(20_000);
 
@@ -255,7 +256,7 @@ class StrongRepairTest {
     void whatOnlyAnOldDirectoryHoldsIsSalvaged() {
         change(troupe, "n1", "k", "old");
         troupe.stop("n1");
-        Troupe.Folder backup = troupe.copy("n1");
+        ScriptedCluster.DirectoryCopy backup = troupe.copy("n1");
         start(troupe, "n1");
         change(troupe, "n1", "k", "new");
         List.of("n1", "n2").forEach(troupe::crash);
@@ -309,7 +310,7 @@ class StrongRepairTest {
 
         change(troupe, node, "k", "w");
 
-        assertThat(KeyCell.of(cells(troupe, node).getFirst().cell()))
+        assertThat(RegisterCell.of(cells(troupe, node).getFirst().cell()))
                 .isNotNull()
                 .matches(cell -> cell.register().knowledge() == Register.Knowledge.DAMAGED);
     }
@@ -338,7 +339,8 @@ class StrongRepairTest {
         troupe.shard("n2").drain();
         troupe.pass(20);
         PartitionId partition = troupe.membership().ring().partitioner().of(key("k"));
-        assertThat(troupe.disk("n2").corrupt(Table.CELLS, CellRows.ownKey(partition))).isTrue();
+        assertThat(troupe.disk("n2").corrupt(ShardTable.CELLS, CellRows.ownKey(partition)))
+                .isTrue();
 
         sweep(troupe, List.of("n2"));
 

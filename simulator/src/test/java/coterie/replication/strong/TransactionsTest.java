@@ -1,16 +1,16 @@
 package coterie.replication.strong;
 
-import static coterie.replication.strong.StrongTroupe.TIMEOUT_NANOS;
-import static coterie.replication.strong.StrongTroupe.ask;
-import static coterie.replication.strong.StrongTroupe.change;
-import static coterie.replication.strong.StrongTroupe.first;
-import static coterie.replication.strong.StrongTroupe.key;
-import static coterie.replication.strong.StrongTroupe.read;
-import static coterie.replication.strong.StrongTroupe.write;
+import static coterie.replication.strong.StrongScriptedCluster.TIMEOUT_NANOS;
+import static coterie.replication.strong.StrongScriptedCluster.ask;
+import static coterie.replication.strong.StrongScriptedCluster.change;
+import static coterie.replication.strong.StrongScriptedCluster.first;
+import static coterie.replication.strong.StrongScriptedCluster.key;
+import static coterie.replication.strong.StrongScriptedCluster.read;
+import static coterie.replication.strong.StrongScriptedCluster.write;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.Troupe;
+import coterie.replication.ScriptedCluster;
 import coterie.replication.api.Failure;
 import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.SnapshotOutcome;
@@ -22,13 +22,13 @@ import coterie.replication.api.TransactionRequest;
 import coterie.replication.api.TransactionRequest.Part;
 import coterie.replication.message.RegisterRequest;
 import coterie.replication.register.Condition;
-import coterie.replication.register.Fence;
+import coterie.replication.register.FencingToken;
 import coterie.replication.register.Intent;
-import coterie.replication.register.State;
+import coterie.replication.register.RegisterState;
 import coterie.replication.register.Version;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.NoRoom;
-import coterie.replication.transaction.Cleanup;
+import coterie.replication.transaction.TransactionCleanup;
 import coterie.replication.transaction.Transactions;
 import coterie.ring.Key;
 import coterie.storage.CellScan;
@@ -51,7 +51,7 @@ class TransactionsTest {
 
     private static final List<String> ALL = List.of("n1", "n2", "n3");
 
-    private final Troupe troupe = StrongTroupe.founded(3);
+    private final ScriptedCluster troupe = StrongScriptedCluster.founded(3);
 
     private static Part put(String key, String value) {
         return new Part(
@@ -61,7 +61,7 @@ class TransactionsTest {
     }
 
     private List<TransactionOutcome> begin(
-            String node, String id, @Nullable Fence fence, Part... parts) {
+            String node, String id, @Nullable FencingToken fence, Part... parts) {
         List<TransactionOutcome> outcomes = new ArrayList<>();
         troupe.node(node)
                 .transact(
@@ -84,15 +84,16 @@ class TransactionsTest {
         List<SnapshotOutcome> outcomes = new ArrayList<>();
         troupe.node("n1")
                 .snapshot(
-                        Stream.of(keys).map(StrongTroupe::key).toList(),
+                        Stream.of(keys).map(StrongScriptedCluster::key).toList(),
                         TIMEOUT_NANOS,
                         outcomes::add);
         return first(troupe, outcomes);
     }
 
-    private Stream<State> states(String node) {
-        return StrongTroupe.cells(troupe, node).stream()
-                .map(entry -> Objects.requireNonNull(KeyCell.of(entry.cell())).register().state());
+    private Stream<RegisterState> states(String node) {
+        return StrongScriptedCluster.cells(troupe, node).stream()
+                .map(entry ->
+                        Objects.requireNonNull(RegisterCell.of(entry.cell())).register().state());
     }
 
     /** A name whose key n1 does not propose, so that all that n1 asks of it is a message. */
@@ -100,15 +101,15 @@ class TransactionsTest {
         return IntStream.range(0, 100)
                 .mapToObj(i -> prefix + i)
                 .filter(name ->
-                        !Troupe.list(troupe.membership().ring(), keyOf.apply(name))
+                        !ScriptedCluster.list(troupe.membership().ring(), keyOf.apply(name))
                                 .getFirst()
-                                .equals(Troupe.id("n1")))
+                                .equals(ScriptedCluster.id("n1")))
                 .findFirst()
                 .orElseThrow();
     }
 
     /** Lets n1 die once it holds the keys, before or after its commit, and returns the id. */
-    private String dieHolding(boolean hasCommitted, @Nullable Fence fence, Part... parts) {
+    private String dieHolding(boolean hasCommitted, @Nullable FencingToken fence, Part... parts) {
         troupe.onArrival((_, message) ->
                 !(message instanceof RegisterRequest.Propose propose
                         && (propose.action() instanceof StrongRequest.Resolve
@@ -183,8 +184,8 @@ class TransactionsTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void readsAndListingsGoByTheRecordUntilItsProposerHasCleanedUp(boolean hasCommitted) {
-        String created = elsewhere("new", StrongTroupe::key);
-        String deleted = elsewhere("old", StrongTroupe::key);
+        String created = elsewhere("new", StrongScriptedCluster::key);
+        String deleted = elsewhere("old", StrongScriptedCluster::key);
         change(troupe, "n1", deleted, "0");
         var _ =
                 dieHolding(
@@ -195,9 +196,9 @@ class TransactionsTest {
 
         for (int turn = 0; turn < 2; turn++) {
             assertThat(read(troupe, "n2", created)).isEqualTo(hasCommitted ? "1" : "Absent");
-            assertThat(StrongTroupe.listed(troupe, "n3", "", 10))
+            assertThat(StrongScriptedCluster.listed(troupe, "n3", "", 10))
                     .containsExactly(hasCommitted ? created : deleted);
-            troupe.pass(Cleanup.LEFT_MILLIS);
+            troupe.pass(TransactionCleanup.LEFT_MILLIS);
             assertThat(states("n2")).allMatch(state -> state.intent() == null);
         }
     }
@@ -208,7 +209,8 @@ class TransactionsTest {
 
         assertThat(request("n2", new StrongRequest(key("a"), write("2", null), null, 300_000_000)))
                 .isEqualTo(new Failure.Contended(key("a")));
-        List<StrongOutcome> patient = StrongTroupe.send(troupe, "n2", "a", write("3", "once"));
+        List<StrongOutcome> patient =
+                StrongScriptedCluster.send(troupe, "n2", "a", write("3", "once"));
         troupe.pass(1_100);
 
         assertThat(patient).singleElement().isInstanceOf(StrongOutcome.Changed.class);
@@ -220,40 +222,40 @@ class TransactionsTest {
 
     @Test
     void noLowerTokenCommitsBehindAReadWithAHigherOne() {
-        Fence newer = new Fence("lock", 2);
-        String id = dieHolding(false, new Fence("lock", 1), put("a", "1"));
+        FencingToken newer = new FencingToken("lock", 2);
+        String id = dieHolding(false, new FencingToken("lock", 1), put("a", "1"));
 
         assertThat(request("n2", new StrongRequest(key("a"), null, newer, TIMEOUT_NANOS)))
                 .isEqualTo(StrongOutcome.Absent.ABSENT);
 
         assertThat(troupe.count(Event.TRANSACTION_ABORTED)).isOne();
-        assertThat(first(troupe, begin("n3", id, new Fence("lock", 1), put("a", "1"))))
+        assertThat(first(troupe, begin("n3", id, new FencingToken("lock", 1), put("a", "1"))))
                 .isEqualTo(
                         new TransactionOutcome.Refused(key("a"), new StrongOutcome.Fenced(newer)));
     }
 
     @Test
     void sweepsCleanUpAfterAllHaveDiedAndTheRecordGoesTenMinutesLater() {
-        String key = elsewhere("k", StrongTroupe::key);
+        String key = elsewhere("k", StrongScriptedCluster::key);
         String id = dieHolding(true, null, put(key, "1"));
         List.of("n2", "n3").forEach(troupe::crash);
-        troupe.pass(2 * KeyCell.RECEIPT_MILLIS);
-        ALL.forEach(node -> StrongTroupe.start(troupe, node));
+        troupe.pass(2 * RegisterCell.RECEIPT_MILLIS);
+        ALL.forEach(node -> StrongScriptedCluster.start(troupe, node));
         troupe.pass(20_000);
         assertThat(states("n2")).allMatch(state -> state.intent() == null);
         assertThat(read(troupe, "n1", key)).isEqualTo("1");
 
         change(troupe, "n1", key, "2");
-        troupe.pass(KeyCell.RECEIPT_MILLIS - 60_000);
-        StrongTroupe.sweep(troupe, ALL);
+        troupe.pass(RegisterCell.RECEIPT_MILLIS - 60_000);
+        StrongScriptedCluster.sweep(troupe, ALL);
         assertThat(transact("n2", id, put(key, "1")))
                 .isInstanceOf(TransactionOutcome.Committed.class);
         assertThat(read(troupe, "n1", key)).isEqualTo("2");
 
-        troupe.pass(KeyCell.RECEIPT_MILLIS + 60_000);
-        StrongTroupe.sweep(troupe, ALL);
+        troupe.pass(RegisterCell.RECEIPT_MILLIS + 60_000);
+        StrongScriptedCluster.sweep(troupe, ALL);
         for (String node : ALL) {
-            assertThat(StrongTroupe.cells(troupe, node))
+            assertThat(StrongScriptedCluster.cells(troupe, node))
                     .extracting(CellScan.Entry::key)
                     .containsExactly(key(key));
         }
@@ -268,7 +270,7 @@ class TransactionsTest {
 
         assertThat(transact("n1", "t", parts)).isInstanceOf(TransactionOutcome.Committed.class);
 
-        assertThat(StrongTroupe.listed(troupe, "n2", "", 100)).hasSize(parts.length);
+        assertThat(StrongScriptedCluster.listed(troupe, "n2", "", 100)).hasSize(parts.length);
     }
 
     @Test
@@ -298,8 +300,11 @@ class TransactionsTest {
                 request(
                         "n2",
                         new StrongRequest(
-                                key("a"), write("0", "once"), new Fence("lock", 1), TIMEOUT_NANOS));
-        String id = dieHolding(false, new Fence("lock", 1), put("a", "1"));
+                                key("a"),
+                                write("0", "once"),
+                                new FencingToken("lock", 1),
+                                TIMEOUT_NANOS));
+        String id = dieHolding(false, new FencingToken("lock", 1), put("a", "1"));
 
         assertThat(
                         request(
@@ -307,11 +312,11 @@ class TransactionsTest {
                                 new StrongRequest(
                                         key("a"),
                                         write("0", "once"),
-                                        new Fence("lock", 2),
+                                        new FencingToken("lock", 2),
                                         TIMEOUT_NANOS)))
                 .isEqualTo(first);
 
-        assertThat(first(troupe, begin("n3", id, new Fence("lock", 1), put("a", "1"))))
+        assertThat(first(troupe, begin("n3", id, new FencingToken("lock", 1), put("a", "1"))))
                 .isInstanceOf(TransactionOutcome.Refused.class);
     }
 
@@ -345,7 +350,7 @@ class TransactionsTest {
         for (int i = 0; i < 6; i++) {
             troupe.node("n1")
                     .snapshot(
-                            names.stream().map(StrongTroupe::key).toList(),
+                            names.stream().map(StrongScriptedCluster::key).toList(),
                             TIMEOUT_NANOS,
                             outcome -> outcomes.add(outcome.getClass()));
         }
@@ -386,7 +391,10 @@ class TransactionsTest {
             if (i % 10 == 9) {
                 node.strong(
                         new StrongRequest(
-                                key("hot"), StrongTroupe.write("" + i, null), null, TIMEOUT_NANOS),
+                                key("hot"),
+                                StrongScriptedCluster.write("" + i, null),
+                                null,
+                                TIMEOUT_NANOS),
                         note::accept);
             } else {
                 node.transact(
@@ -441,10 +449,10 @@ class TransactionsTest {
     /** Clean-ups, repairs and archiving all read their registers in such rounds. */
     @Test
     void aRoundDoesNotKeepALargeRegisterWhileTheNodeHasNoRoom() {
-        String proposer = StrongTroupe.primaries(troupe, "large").getFirst();
+        String proposer = StrongScriptedCluster.primaries(troupe, "large").getFirst();
         change(troupe, proposer, "large", "x".repeat(1 << 20));
         troupe.stop(proposer);
-        StrongTroupe.start(troupe, proposer);
+        StrongScriptedCluster.start(troupe, proposer);
         Runnable free = NoRoom.in(troupe.node(proposer));
         List<RegisterOutcome> outcomes = new ArrayList<>();
         StrongRequest cleanUp =

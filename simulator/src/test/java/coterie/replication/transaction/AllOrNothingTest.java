@@ -26,10 +26,10 @@ class AllOrNothingTest {
         "TRANSACTIONS, PARTITION, ALL NOTHING"
     })
     void twoPhasesBlockThreeSplitAndOursDoesNeither(
-            CommitPlay.Protocol protocol, CommitPlay.Trouble trouble, String verdicts) {
+            CommitDemo.Protocol protocol, CommitDemo.CoordinatorFailure trouble, String verdicts) {
         Stream<String> found =
                 IntStream.rangeClosed(1, MOMENTS)
-                        .mapToObj(moment -> new CommitPlay(trouble, moment).run(protocol).name());
+                        .mapToObj(moment -> new CommitDemo(trouble, moment).run(protocol).name());
 
         assertThat(found).containsOnly(verdicts.split(" ", -1));
     }

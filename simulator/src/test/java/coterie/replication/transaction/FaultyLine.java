@@ -7,7 +7,7 @@ import coterie.replication.api.StrongRequest.Change;
 import coterie.replication.register.Condition;
 import coterie.replication.register.IdealRegisters;
 import coterie.replication.register.Intent;
-import coterie.replication.register.State;
+import coterie.replication.register.RegisterState;
 import coterie.replication.register.Version;
 import coterie.replication.transaction.TransactionHistory.Kind;
 import coterie.ring.Key;
@@ -115,7 +115,7 @@ final class FaultyLine {
 
     private RegisterOutcome change(
             StrongRequest request, StrongRequest.Action action, Version version) {
-        State before = registers.state(request.key());
+        RegisterState before = registers.state(request.key());
         Intent there = before.intent();
         if (action instanceof StrongRequest.Intend intend
                 && there == null

@@ -24,12 +24,12 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Draws the requests of a {@link Workload}, and judges whether their answers are strictly
- * serializable. For one thread.
+ * Draws the requests of a {@link TransactionWorkload}, and judges whether their answers are
+ * strictly serializable. For one thread.
  */
 public final class TransactionHistory {
 
-    private final Workload workload;
+    private final TransactionWorkload workload;
     private final List<Asked> all = new ArrayList<>();
     private final Map<Version, Long> writers = new HashMap<>();
     private final List<String> contradictions = new ArrayList<>();
@@ -81,7 +81,8 @@ public final class TransactionHistory {
                             ? new StrongRequest.Change(first.condition(), content)
                             : null;
             switch (kind) {
-                case SNAPSHOT -> keys.snapshot(Workload.KEYS, timeoutNanos, heard::accept);
+                case SNAPSHOT ->
+                        keys.snapshot(TransactionWorkload.KEYS, timeoutNanos, heard::accept);
                 case TRANSACTION ->
                         keys.transact(
                                 new TransactionRequest("t" + name, parts, null, timeoutNanos),
@@ -99,7 +100,7 @@ public final class TransactionHistory {
         }
     }
 
-    public TransactionHistory(Workload workload) {
+    public TransactionHistory(TransactionWorkload workload) {
         this.workload = workload;
     }
 
@@ -107,7 +108,7 @@ public final class TransactionHistory {
     public Asked snapshot() {
         return new Asked(
                 Kind.SNAPSHOT,
-                Workload.KEYS.stream()
+                TransactionWorkload.KEYS.stream()
                         .map(key -> new Part(key, Condition.Always.ALWAYS, null))
                         .toList());
     }
@@ -115,7 +116,7 @@ public final class TransactionHistory {
     /** Begins a request of any kind. */
     public Asked draw(RandomGenerator random) {
         List<Part> parts = workload.draw(random, all.size() + 1L, lastSeen);
-        boolean mayWrite = workload == Workload.MIXED && parts.getFirst().next() != null;
+        boolean mayWrite = workload == TransactionWorkload.MIXED && parts.getFirst().next() != null;
         return switch (random.nextInt(8)) {
             case 0, 1, 2 -> snapshot();
             case 3 -> new Asked(Kind.READ, parts.subList(0, 1));
@@ -139,7 +140,8 @@ public final class TransactionHistory {
         asked.ended = Math.min(asked.ended, ++clock);
         if (outcome instanceof SnapshotOutcome.Taken taken) {
             lastSeen = taken.values();
-            lastSeen.values().forEach(found -> wrote(found.version(), Workload.writerOf(found)));
+            lastSeen.values()
+                    .forEach(found -> wrote(found.version(), TransactionWorkload.writerOf(found)));
             if (!workload.allows(lastSeen)) {
                 contradictions.add(workload + " does not allow " + lastSeen);
             }
@@ -203,11 +205,13 @@ public final class TransactionHistory {
         boolean isPossible =
                 switch (answer) {
                     case SnapshotOutcome.Taken taken ->
-                            Workload.KEYS.stream()
+                            TransactionWorkload.KEYS.stream()
                                     .allMatch(key ->
                                             state.getOrDefault(key, 0L)
-                                                    == Workload.writerOf(taken.values().get(key)));
-                    case Found found -> state.getOrDefault(first, 0L) == Workload.writerOf(found);
+                                                    == TransactionWorkload.writerOf(
+                                                            taken.values().get(key)));
+                    case Found found ->
+                            state.getOrDefault(first, 0L) == TransactionWorkload.writerOf(found);
                     case StrongOutcome.Absent _ -> !state.containsKey(first);
                     case StrongOutcome.ConditionFailed failed -> fails(asked, first, failed, state);
                     case TransactionOutcome.Refused(

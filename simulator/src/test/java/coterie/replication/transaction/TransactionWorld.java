@@ -12,8 +12,8 @@ import coterie.replication.api.StrongStatus;
 import coterie.replication.api.TransactionOutcome;
 import coterie.replication.api.TransactionRequest;
 import coterie.replication.register.IdealRegisters;
-import coterie.replication.register.Outcome;
-import coterie.replication.register.State;
+import coterie.replication.register.RegisterResult;
+import coterie.replication.register.RegisterState;
 import coterie.replication.register.Version;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
@@ -58,7 +58,7 @@ final class TransactionWorld {
     TransactionWorld(long seed, TransactionFault fault) {
         this.random = new SplittableRandom(seed);
         this.fault = fault;
-        this.history = new TransactionHistory(Workload.of(seed));
+        this.history = new TransactionHistory(TransactionWorkload.of(seed));
         this.lateShare = random.nextDouble(0.15);
         this.stepNanos = random.nextLong(1, 60) * MILLI;
     }
@@ -73,7 +73,7 @@ final class TransactionWorld {
         }
         time.pass(60_000);
         for (int turn = 0; turn < 20 && !unfinished().isEmpty(); turn++) {
-            Cleanup cleanup = new Sending(null).transactions.cleanup();
+            TransactionCleanup cleanup = new Sending(null).transactions.cleanup();
             unfinished().forEach(key -> cleanup.sweep(key, registers.state(key), () -> {}));
             time.pass(60_000);
         }
@@ -89,7 +89,7 @@ final class TransactionWorld {
 
     private List<Key> unfinished() {
         return registers.states().keySet().stream()
-                .filter(key -> Cleanup.isUnfinished(key, registers.state(key)))
+                .filter(key -> TransactionCleanup.isUnfinished(key, registers.state(key)))
                 .toList();
     }
 
@@ -138,7 +138,7 @@ final class TransactionWorld {
     }
 
     private void forgetIfDue(Key key) {
-        State state = registers.state(key);
+        RegisterState state = registers.state(key);
         Content content = state.content();
         TransactionRecord record =
                 content != null && key.bucket().equals(TransactionRecord.BUCKET)
@@ -178,7 +178,8 @@ final class TransactionWorld {
             this.isMortal = kind != null;
             this.transactions =
                     new Transactions(
-                            new Site(this, _ -> {}, this::ask), TransactionWorld.this::nextVersion);
+                            new TransactionEnvironment(this, _ -> {}, this::ask),
+                            TransactionWorld.this::nextVersion);
         }
 
         private void ask(StrongRequest request, Consumer<RegisterOutcome> listener) {
@@ -220,7 +221,7 @@ final class TransactionWorld {
         }
 
         RegisterOutcome apply(StrongRequest request, Version version) {
-            Outcome outcome = registers.apply(request.key(), request.wish(() -> version));
+            RegisterResult outcome = registers.apply(request.key(), request.wish(() -> version));
             if (!request.isRead()) {
                 time.later(delay(), () -> forgetIfDue(request.key()));
             }

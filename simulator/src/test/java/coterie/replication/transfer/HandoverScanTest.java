@@ -2,11 +2,11 @@ package coterie.replication.transfer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.Stage;
+import coterie.replication.ShardFixture;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
-import coterie.storage.Held;
 import coterie.storage.Merge;
+import coterie.storage.RecordLookup;
 import coterie.storage.SharedRecord;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,16 +18,21 @@ class HandoverScanTest {
 
     @Test
     void findsNothingOutWhereTheEngineHasTooMuchToDoAndGoesOnLater() {
-        Stage stage = new Stage(2, 32);
+        ShardFixture stage = new ShardFixture(2, 32);
         Key key =
                 IntStream.range(0, 10_000)
-                        .mapToObj(Stage::key)
-                        .filter(one -> primaries(stage, one).equals(List.of(Stage.TWO, Stage.ONE)))
+                        .mapToObj(ShardFixture::key)
+                        .filter(one ->
+                                primaries(stage, one)
+                                        .equals(List.of(ShardFixture.TWO, ShardFixture.ONE)))
                         .findFirst()
                         .orElseThrow();
         stage.one()
                 .engine()
-                .update(key, new Merge(new SharedRecord(Stage.written(1), 1), false), _ -> {});
+                .update(
+                        key,
+                        new Merge(new SharedRecord(ShardFixture.written(1), 1), false),
+                        _ -> {});
         stage.pass(20);
         List<Boolean> nothingLeft = new ArrayList<>();
         stage.engineHears(name -> !name.equals("Scan"));
@@ -45,16 +50,16 @@ class HandoverScanTest {
         stage.pass(2_000);
 
         assertThat(nothingLeft).containsExactly(true);
-        assertThat(held(stage.one(), stage, key)).isInstanceOf(Held.Missing.class);
-        assertThat(held(stage.two(), stage, key)).isInstanceOf(Held.Found.class);
+        assertThat(held(stage.one(), stage, key)).isInstanceOf(RecordLookup.Missing.class);
+        assertThat(held(stage.two(), stage, key)).isInstanceOf(RecordLookup.Found.class);
     }
 
-    private static List<NodeId> primaries(Stage stage, Key key) {
+    private static List<NodeId> primaries(ShardFixture stage, Key key) {
         return stage.ring().preferenceList(stage.ring().partitioner().of(key), 2).primaries();
     }
 
-    private static Held held(Stage.Actors at, Stage stage, Key key) {
-        List<Held> heard = new ArrayList<>();
+    private static RecordLookup held(ShardFixture.Actors at, ShardFixture stage, Key key) {
+        List<RecordLookup> heard = new ArrayList<>();
         at.engine().read(key, heard::add);
         stage.pass(20);
         return heard.getFirst();

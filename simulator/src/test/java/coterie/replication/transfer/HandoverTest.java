@@ -2,8 +2,8 @@ package coterie.replication.transfer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.Stage;
-import coterie.replication.Troupe;
+import coterie.replication.ScriptedCluster;
+import coterie.replication.ShardFixture;
 import coterie.replication.message.RepairReply;
 import coterie.replication.shard.Event;
 import coterie.ring.Key;
@@ -12,12 +12,12 @@ import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Ring;
 import coterie.ring.RingChange;
-import coterie.storage.Held;
-import coterie.storage.KeepHint;
 import coterie.storage.Merge;
-import coterie.storage.Owed;
+import coterie.storage.PendingRepair;
+import coterie.storage.RecordLookup;
 import coterie.storage.SharedRecord;
 import coterie.storage.Slot;
+import coterie.storage.StoreHint;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Dot;
@@ -33,14 +33,15 @@ class HandoverTest {
 
     private static final int PARTITIONS = 8;
     private static final int COPIES = 3;
-    private static final List<Key> KEYS = IntStream.range(0, 60).mapToObj(Stage::key).toList();
+    private static final List<Key> KEYS =
+            IntStream.range(0, 60).mapToObj(ShardFixture::key).toList();
 
-    private final Troupe troupe = new Troupe(3, PARTITIONS);
+    private final ScriptedCluster troupe = new ScriptedCluster(3, PARTITIONS);
 
     private void storeEverywhere() {
         for (int i = 0; i < KEYS.size(); i++) {
             for (String node : new String[] {"n1", "n2", "n3"}) {
-                troupe.store(node, KEYS.get(i), Stage.written(i + 1), COPIES);
+                troupe.store(node, KEYS.get(i), ShardFixture.written(i + 1), COPIES);
             }
         }
     }
@@ -59,8 +60,10 @@ class HandoverTest {
         Ring ring = troupe.membership().ring();
         for (Key key : KEYS) {
             for (String node : nodes) {
-                boolean isPrimary = Troupe.primaries(ring, key, COPIES).contains(Troupe.id(node));
-                assertThat(troupe.holds(Troupe.id(node), key))
+                boolean isPrimary =
+                        ScriptedCluster.primaries(ring, key, COPIES)
+                                .contains(ScriptedCluster.id(node));
+                assertThat(troupe.holds(ScriptedCluster.id(node), key))
                         .as("%s at %s", key, node)
                         .isEqualTo(isPrimary);
             }
@@ -104,13 +107,13 @@ class HandoverTest {
     void aNodeThatReturnsAfterTheChangeHandsOverWhatItAloneHolds() {
         troupe.pass(5_000);
         for (int i = 0; i < KEYS.size(); i++) {
-            troupe.store("n1", KEYS.get(i), Stage.written(i + 1), COPIES);
+            troupe.store("n1", KEYS.get(i), ShardFixture.written(i + 1), COPIES);
         }
         troupe.crash("n1");
         joinWithoutN1();
         troupe.advance();
         troupe.advance();
-        assertThat(troupe.membership().dropping()).containsKey(Troupe.id("n1"));
+        assertThat(troupe.membership().dropping()).containsKey(ScriptedCluster.id("n1"));
 
         troupe.start("n1");
         assertThat(troupe.status("n1").dropsLeft()).isPositive();
@@ -120,11 +123,11 @@ class HandoverTest {
         Ring ring = troupe.membership().ring();
         int handedOver = 0;
         for (Key key : KEYS) {
-            List<NodeId> primaries = Troupe.primaries(ring, key, COPIES);
-            if (!primaries.contains(Troupe.id("n1"))) {
+            List<NodeId> primaries = ScriptedCluster.primaries(ring, key, COPIES);
+            if (!primaries.contains(ScriptedCluster.id("n1"))) {
                 handedOver++;
                 assertThat(primaries).allMatch(primary -> troupe.holds(primary, key));
-                assertThat(troupe.holds(Troupe.id("n1"), key)).isFalse();
+                assertThat(troupe.holds(ScriptedCluster.id("n1"), key)).isFalse();
             }
         }
         assertThat(handedOver).isPositive();
@@ -145,11 +148,11 @@ class HandoverTest {
         join();
         Ring next = troupe.next();
         Key key = lostBy("n1", next);
-        Siblings newer = Stage.written(1_000);
+        Siblings newer = ShardFixture.written(1_000);
         boolean[] changed = new boolean[1];
         troupe.onArrival((to, message) -> {
             if (message instanceof RepairReply.Missing
-                    && to.equals(Troupe.id("n1"))
+                    && to.equals(ScriptedCluster.id("n1"))
                     && !changed[0]) {
                 changed[0] = true;
                 troupe.engine("n1")
@@ -162,8 +165,8 @@ class HandoverTest {
 
         assertThat(changed[0]).isTrue();
         assertThat(troupe.dropsLeft()).isZero();
-        assertThat(troupe.holds(Troupe.id("n1"), key)).isFalse();
-        assertThat(Troupe.primaries(next, key, COPIES))
+        assertThat(troupe.holds(ScriptedCluster.id("n1"), key)).isFalse();
+        assertThat(ScriptedCluster.primaries(next, key, COPIES))
                 .allSatisfy(node ->
                         assertThat(troupe.held(node.value(), key).siblings().values())
                                 .anyMatch(one -> newer.values().contains(one)));
@@ -173,7 +176,7 @@ class HandoverTest {
     @Test
     void aRecordThatWasMadeAnewInADamagedOnesPlaceStaysUntilItIsVerified() {
         Key key = KEYS.getFirst();
-        List<NodeId> order = Troupe.list(troupe.membership().ring(), key);
+        List<NodeId> order = ScriptedCluster.list(troupe.membership().ring(), key);
         String second = order.get(1).value();
         String last = order.get(2).value();
         storeEverywhere();
@@ -189,24 +192,26 @@ class HandoverTest {
         troupe.pass(60_000);
 
         assertThat(troupe.held(last, key).verified()).isTrue();
-        assertThat(troupe.held(last, key).siblings()).isEqualTo(Stage.written(1));
+        assertThat(troupe.held(last, key).siblings()).isEqualTo(ShardFixture.written(1));
     }
 
     /** A key that a node holds until now, and by the ring to come does not. */
     private Key lostBy(String node, Ring next) {
         return KEYS.stream()
-                .filter(key -> !Troupe.primaries(next, key, COPIES).contains(Troupe.id(node)))
+                .filter(key ->
+                        !ScriptedCluster.primaries(next, key, COPIES)
+                                .contains(ScriptedCluster.id(node)))
                 .findFirst()
                 .orElseThrow();
     }
 
     @Test
     void aNodeThatLeavesSaysThatItMayGoOnlyWhenOthersHoldAllThatItHolds() {
-        Troupe four = new Troupe(4, PARTITIONS);
+        ScriptedCluster four = new ScriptedCluster(4, PARTITIONS);
         for (int i = 0; i < KEYS.size(); i++) {
-            four.store("n4", KEYS.get(i), Stage.written(i + 1), COPIES);
+            four.store("n4", KEYS.get(i), ShardFixture.written(i + 1), COPIES);
         }
-        four.begin(new RingChange.Leave(Troupe.id("n4"), false));
+        four.begin(new RingChange.Leave(ScriptedCluster.id("n4"), false));
         four.silence("n4");
         four.advance();
         assertThat(four.status("n4").handoversLeft()).isPositive();
@@ -218,23 +223,23 @@ class HandoverTest {
 
         assertThat(four.status("n4").handoversLeft()).isZero();
         for (Key key : KEYS) {
-            assertThat(Troupe.primaries(four.next(), key, COPIES))
+            assertThat(ScriptedCluster.primaries(four.next(), key, COPIES))
                     .allMatch(primary -> four.holds(primary, key));
-            assertThat(four.holds(Troupe.id("n4"), key)).isTrue();
+            assertThat(four.holds(ScriptedCluster.id("n4"), key)).isTrue();
         }
     }
 
     @Test
     void aNodeThatLeavesTakesNoHintWithIt() {
-        Troupe four = new Troupe(4, PARTITIONS);
+        ScriptedCluster four = new ScriptedCluster(4, PARTITIONS);
         Key key = keyOf(four.membership().ring(), "n1");
         four.crash("n1");
         four.pass(20_000);
         four.update(
                 "n4",
-                new Slot.Hint(Troupe.id("n1"), key),
-                new KeepHint(new SharedRecord(Stage.written(1), COPIES), true));
-        four.begin(new RingChange.Leave(Troupe.id("n4"), false));
+                new Slot.Hint(ScriptedCluster.id("n1"), key),
+                new StoreHint(new SharedRecord(ShardFixture.written(1), COPIES), true));
+        four.begin(new RingChange.Leave(ScriptedCluster.id("n4"), false));
         four.pass(5_000);
         four.advance();
         assertThat(four.status("n4").handoversLeft()).isPositive();
@@ -244,18 +249,20 @@ class HandoverTest {
         assertThat(four.engine("n4").owed())
                 .as("it may yet be told to stay")
                 .containsKey(
-                        new Owed(
+                        new PendingRepair(
                                 four.next().partitioner().of(key),
-                                Troupe.id("n1"),
-                                Owed.Reason.MISSED_HINT));
-        assertThat(Troupe.primaries(four.next(), key, COPIES))
-                .anyMatch(node -> !node.equals(Troupe.id("n1")) && four.holds(node, key));
+                                ScriptedCluster.id("n1"),
+                                PendingRepair.Reason.MISSED_HINT));
+        assertThat(ScriptedCluster.primaries(four.next(), key, COPIES))
+                .anyMatch(node -> !node.equals(ScriptedCluster.id("n1")) && four.holds(node, key));
     }
 
     /** A key of which the node is a primary. */
     private static Key keyOf(Ring ring, String node) {
         return KEYS.stream()
-                .filter(key -> Troupe.primaries(ring, key, COPIES).contains(Troupe.id(node)))
+                .filter(key ->
+                        ScriptedCluster.primaries(ring, key, COPIES)
+                                .contains(ScriptedCluster.id(node)))
                 .findFirst()
                 .orElseThrow();
     }
@@ -263,21 +270,22 @@ class HandoverTest {
     /** One of them is away, and learns it by comparison when it is back. */
     @Test
     void aHintForANodeThatIsGoneReachesThoseWhoCameInItsPlace() {
-        Troupe five = new Troupe(5, PARTITIONS);
-        RingChange change = new RingChange.Remove(Troupe.id("n5"), false);
+        ScriptedCluster five = new ScriptedCluster(5, PARTITIONS);
+        RingChange change = new RingChange.Remove(ScriptedCluster.id("n5"), false);
         Ring before = five.membership().ring();
         Ring next = change.appliedTo(before);
         Key key =
                 KEYS.stream()
-                        .filter(one -> Troupe.primaries(before, one, COPIES).contains(id5()))
-                        .filter(one -> !lastOf(next, one).equals(Troupe.id("n1")))
+                        .filter(one ->
+                                ScriptedCluster.primaries(before, one, COPIES).contains(id5()))
+                        .filter(one -> !lastOf(next, one).equals(ScriptedCluster.id("n1")))
                         .findFirst()
                         .orElseThrow();
         NodeId away = lastOf(next, key);
         five.pass(10_000);
         five.crash("n5");
         five.pass(20_000);
-        KeepHint hint = new KeepHint(new SharedRecord(Stage.written(1), COPIES), true);
+        StoreHint hint = new StoreHint(new SharedRecord(ShardFixture.written(1), COPIES), true);
         five.update("n1", new Slot.Hint(id5(), key), hint);
         five.begin(change);
         five.pass(5_000);
@@ -292,20 +300,21 @@ class HandoverTest {
         assertThat(five.holds(away, key)).isFalse();
         PartitionId partition = next.partitioner().of(key);
         assertThat(five.engine("n1").owed())
-                .containsOnlyKeys(new Owed(partition, away, Owed.Reason.MISSED_HINT));
+                .containsOnlyKeys(
+                        new PendingRepair(partition, away, PendingRepair.Reason.MISSED_HINT));
         five.endSilence(away.value());
         five.pass(60_000);
         assertThat(five.engine("n1").owed()).isEmpty();
-        assertThat(Troupe.primaries(five.membership().ring(), key, COPIES))
+        assertThat(ScriptedCluster.primaries(five.membership().ring(), key, COPIES))
                 .allMatch(primary -> five.holds(primary, key));
     }
 
     private static NodeId id5() {
-        return Troupe.id("n5");
+        return ScriptedCluster.id("n5");
     }
 
     private static NodeId lastOf(Ring ring, Key key) {
-        return Troupe.primaries(ring, key, COPIES).getLast();
+        return ScriptedCluster.primaries(ring, key, COPIES).getLast();
     }
 
     @Test
@@ -378,13 +387,16 @@ class HandoverTest {
 
     @Test
     void aReplicaThatMovesWithinTheClusterGivesItsRecordsUpInTheEnd() {
-        Troupe five = new Troupe(5, PARTITIONS);
+        ScriptedCluster five = new ScriptedCluster(5, PARTITIONS);
         for (int i = 0; i < KEYS.size(); i++) {
-            for (NodeId node : Troupe.primaries(five.membership().ring(), KEYS.get(i), COPIES)) {
-                five.store(node.value(), KEYS.get(i), Stage.written(i + 1), COPIES);
+            for (NodeId node :
+                    ScriptedCluster.primaries(five.membership().ring(), KEYS.get(i), COPIES)) {
+                five.store(node.value(), KEYS.get(i), ShardFixture.written(i + 1), COPIES);
             }
         }
-        five.begin(new RingChange.Reshape(new Member(Troupe.id("n5"), Member.DEFAULT_ZONE, 0)));
+        five.begin(
+                new RingChange.Reshape(
+                        new Member(ScriptedCluster.id("n5"), Member.DEFAULT_ZONE, 0)));
         five.allMayFetch();
         five.pass(30_000);
         assertThat(five.fetchesLeft()).isZero();
@@ -394,7 +406,7 @@ class HandoverTest {
 
         assertThat(five.dropsLeft()).isZero();
         for (Key key : KEYS) {
-            assertThat(five.held("n5", key)).isEqualTo(Held.Missing.MISSING);
+            assertThat(five.held("n5", key)).isEqualTo(RecordLookup.Missing.MISSING);
         }
     }
 }

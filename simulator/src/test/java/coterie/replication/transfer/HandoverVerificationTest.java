@@ -2,8 +2,8 @@ package coterie.replication.transfer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.Stage;
-import coterie.replication.Troupe;
+import coterie.replication.ScriptedCluster;
+import coterie.replication.ShardFixture;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -17,10 +17,10 @@ import org.junit.jupiter.api.Test;
 /** A partition that has a record of which little can be told until it is verified. */
 class HandoverVerificationTest {
 
-    private final Troupe troupe = new Troupe(3, 8);
+    private final ScriptedCluster troupe = new ScriptedCluster(3, 8);
 
-    private final Key key = Stage.key(0);
-    private final List<NodeId> order = Troupe.list(troupe.membership().ring(), key);
+    private final Key key = ShardFixture.key(0);
+    private final List<NodeId> order = ScriptedCluster.list(troupe.membership().ring(), key);
     private final String second = order.get(1).value();
     private final String last = order.get(2).value();
 
@@ -28,7 +28,7 @@ class HandoverVerificationTest {
     @BeforeEach
     void damage() {
         for (NodeId node : order) {
-            troupe.store(node.value(), key, Stage.written(1), 3);
+            troupe.store(node.value(), key, ShardFixture.written(1), 3);
         }
         troupe.crash(second);
         troupe.damage(last, key);
@@ -42,10 +42,10 @@ class HandoverVerificationTest {
     @Test
     void itKeepsNoOtherPartitionFromBeingLookedAt() {
         Key late = lateKey(last, second, troupe.membership().ring().partitioner().of(key));
-        troupe.store(last, late, Stage.written(1_000), 1);
+        troupe.store(last, late, ShardFixture.written(1_000), 1);
         troupe.pass(90_000);
 
-        assertThat(troupe.holds(Troupe.id(last), late)).isFalse();
+        assertThat(troupe.holds(ScriptedCluster.id(last), late)).isFalse();
         assertThat(troupe.held(last, key).verified()).isFalse();
     }
 
@@ -53,11 +53,13 @@ class HandoverVerificationTest {
     private Key lateKey(String node, String away, PartitionId besides) {
         Ring ring = troupe.membership().ring();
         return IntStream.range(100, 10_000)
-                .mapToObj(Stage::key)
+                .mapToObj(ShardFixture::key)
                 .filter(one -> !ring.partitioner().of(one).equals(besides))
                 .filter(one ->
-                        Troupe.primaries(ring, one, 1).stream()
-                                .noneMatch(List.of(Troupe.id(node), Troupe.id(away))::contains))
+                        ScriptedCluster.primaries(ring, one, 1).stream()
+                                .noneMatch(
+                                        List.of(ScriptedCluster.id(node), ScriptedCluster.id(away))
+                                                ::contains))
                 .findFirst()
                 .orElseThrow();
     }

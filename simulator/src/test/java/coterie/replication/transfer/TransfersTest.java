@@ -2,19 +2,19 @@ package coterie.replication.transfer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.Stage;
-import coterie.replication.Troupe;
+import coterie.replication.ScriptedCluster;
+import coterie.replication.ShardFixture;
 import coterie.replication.message.Message;
+import coterie.replication.message.PeerReply;
 import coterie.replication.message.RepairReply;
 import coterie.replication.message.RepairRequest;
-import coterie.replication.message.Reply;
 import coterie.replication.shard.Event;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
 import coterie.ring.RingChange;
-import coterie.storage.Held;
+import coterie.storage.RecordLookup;
 import coterie.storage.SharedRecord;
 import coterie.storage.version.Content;
 import java.util.List;
@@ -26,14 +26,15 @@ class TransfersTest {
 
     private static final int PARTITIONS = 8;
     private static final int COPIES = 3;
-    private static final List<Key> KEYS = IntStream.range(0, 60).mapToObj(Stage::key).toList();
+    private static final List<Key> KEYS =
+            IntStream.range(0, 60).mapToObj(ShardFixture::key).toList();
 
-    private final Troupe troupe = new Troupe(3, PARTITIONS);
+    private final ScriptedCluster troupe = new ScriptedCluster(3, PARTITIONS);
 
     /** Each key is held by one node alone, as after writes of W = 1. */
     private void scatter() {
         for (int i = 0; i < KEYS.size(); i++) {
-            troupe.store("n" + (1 + i % 3), KEYS.get(i), Stage.written(i + 1), COPIES);
+            troupe.store("n" + (1 + i % 3), KEYS.get(i), ShardFixture.written(i + 1), COPIES);
         }
     }
 
@@ -42,8 +43,8 @@ class TransfersTest {
         Ring next = troupe.next();
         int made = 0;
         for (Key key : KEYS) {
-            for (NodeId node : Troupe.primaries(next, key, COPIES)) {
-                if (!Troupe.primaries(before, key, COPIES).contains(node)) {
+            for (NodeId node : ScriptedCluster.primaries(next, key, COPIES)) {
+                if (!ScriptedCluster.primaries(before, key, COPIES).contains(node)) {
                     assertThat(troupe.holds(node, key)).as("%s at %s", key, node).isTrue();
                     made++;
                 }
@@ -100,25 +101,26 @@ class TransfersTest {
 
     @Test
     void aDeadMemberThatTheChangeRemovesIsNotWaitedFor() {
-        Troupe four = new Troupe(4, PARTITIONS);
+        ScriptedCluster four = new ScriptedCluster(4, PARTITIONS);
         for (int i = 0; i < KEYS.size(); i++) {
             List<NodeId> primaries =
-                    Troupe.primaries(four.membership().ring(), KEYS.get(i), COPIES);
+                    ScriptedCluster.primaries(four.membership().ring(), KEYS.get(i), COPIES);
             NodeId holder =
                     primaries.stream().filter(n -> !n.value().equals("n2")).findFirst().get();
-            four.store(holder.value(), KEYS.get(i), Stage.written(i + 1), COPIES);
+            four.store(holder.value(), KEYS.get(i), ShardFixture.written(i + 1), COPIES);
         }
         four.crash("n2");
-        four.begin(new RingChange.Remove(Troupe.id("n2"), false));
+        four.begin(new RingChange.Remove(ScriptedCluster.id("n2"), false));
         four.allMayFetch();
         four.pass(60_000);
 
         assertThat(four.fetchesLeft()).isZero();
         assertThat(four.count(Event.REPLICA_MADE)).isPositive();
         for (Key key : KEYS) {
-            for (NodeId node : Troupe.primaries(four.next(), key, COPIES)) {
+            for (NodeId node : ScriptedCluster.primaries(four.next(), key, COPIES)) {
                 boolean isNew =
-                        !Troupe.primaries(four.membership().ring(), key, COPIES).contains(node);
+                        !ScriptedCluster.primaries(four.membership().ring(), key, COPIES)
+                                .contains(node);
                 assertThat(!isNew || four.holds(node, key)).as("%s at %s", key, node).isTrue();
             }
         }
@@ -129,7 +131,11 @@ class TransfersTest {
     void anObjectLargerThanAPageTravelsAlone() {
         byte[] large = new byte[400 << 10];
         for (int i = 0; i < 12; i++) {
-            troupe.store("n1", KEYS.get(i), Stage.written(i + 1, new Content("t", large)), COPIES);
+            troupe.store(
+                    "n1",
+                    KEYS.get(i),
+                    ShardFixture.written(i + 1, new Content("t", large)),
+                    COPIES);
         }
         troupe.start("n4");
         troupe.join("n4");
@@ -151,7 +157,10 @@ class TransfersTest {
         for (int i = 0; i < 40; i++) {
             for (String node : new String[] {"n1", "n2", "n3"}) {
                 troupe.store(
-                        node, KEYS.get(i), Stage.written(i + 1, new Content("t", large)), COPIES);
+                        node,
+                        KEYS.get(i),
+                        ShardFixture.written(i + 1, new Content("t", large)),
+                        COPIES);
             }
         }
         NodeId[] died = new NodeId[1];
@@ -228,20 +237,21 @@ class TransfersTest {
                         asked.epoch(),
                         List.of(
                                 new RepairReply.Copy(
-                                        elsewhere, new SharedRecord(Stage.written(1), COPIES))),
+                                        elsewhere,
+                                        new SharedRecord(ShardFixture.written(1), COPIES))),
                         null);
         troupe.onArrival((_, _) -> true);
         for (String node : new String[] {"n1", "n2", "n3"}) {
-            troupe.node("n4").received(Troupe.id(node), page);
+            troupe.node("n4").received(ScriptedCluster.id(node), page);
         }
         troupe.pass(30_000);
 
         assertThat(troupe.count(Event.EXCHANGE_MET_GARBAGE)).isEqualTo(1);
-        assertThat(troupe.holds(Troupe.id("n4"), elsewhere)).isFalse();
+        assertThat(troupe.holds(ScriptedCluster.id("n4"), elsewhere)).isFalse();
         assertThat(troupe.fetchesLeft()).isZero();
     }
 
-    private NodeId sourceOf(Reply page) {
+    private NodeId sourceOf(PeerReply page) {
         return List.of("n1", "n2", "n3").stream()
                 .filter(node -> troupe.said(node, RepairReply.Records.class).contains(page))
                 .map(NodeId::new)
@@ -291,8 +301,11 @@ class TransfersTest {
         troupe.advance();
         troupe.pass(30_000);
         for (Key key : KEYS) {
-            if (Troupe.primaries(troupe.next(), key, COPIES).contains(Troupe.id("n4"))) {
-                assertThat(troupe.held("n4", key)).as("%s", key).isInstanceOf(Held.Found.class);
+            if (ScriptedCluster.primaries(troupe.next(), key, COPIES)
+                    .contains(ScriptedCluster.id("n4"))) {
+                assertThat(troupe.held("n4", key))
+                        .as("%s", key)
+                        .isInstanceOf(RecordLookup.Found.class);
             }
         }
     }
@@ -328,7 +341,9 @@ class TransfersTest {
         troupe.pass(5_000);
         assertThat(troupe.node("n1").isVerified()).isFalse();
         troupe.start("n4");
-        troupe.begin(new RingChange.Replace(Troupe.id("n2"), Member.of(Troupe.id("n4")), true));
+        troupe.begin(
+                new RingChange.Replace(
+                        ScriptedCluster.id("n2"), Member.of(ScriptedCluster.id("n4")), true));
         troupe.pass(5_000);
         assertThat(troupe.node("n1").isVerified()).isFalse();
         troupe.advance();
@@ -350,15 +365,15 @@ class TransfersTest {
      */
     @Test
     void aWipedReplicaIsComparedAnewWithThoseWhoCameToHoldMore() {
-        Troupe four = new Troupe(4, 64);
-        RingChange change = new RingChange.Join(Member.of(Troupe.id("n5")));
+        ScriptedCluster four = new ScriptedCluster(4, 64);
+        RingChange change = new RingChange.Join(Member.of(ScriptedCluster.id("n5")));
         Ring before = four.membership().ring();
         Ring next = change.appliedTo(before);
         Key key = KEYS.stream().filter(one -> movesBehind(before, next, one)).findFirst().get();
-        NodeId wiped = Troupe.list(before, key).getFirst();
-        NodeId mover = Troupe.list(before, key).get(1);
+        NodeId wiped = ScriptedCluster.list(before, key).getFirst();
+        NodeId mover = ScriptedCluster.list(before, key).get(1);
         four.pass(5_000);
-        four.store(mover.value(), key, Stage.written(1), COPIES);
+        four.store(mover.value(), key, ShardFixture.written(1), COPIES);
         four.crash(wiped.value());
         four.wipe(wiped.value());
         four.start(wiped.value());
@@ -376,15 +391,15 @@ class TransfersTest {
         assertThat(four.holds(wiped, key)).isTrue();
     }
 
-    private static boolean isOf(NodeId sender, Troupe troupe, Message message) {
+    private static boolean isOf(NodeId sender, ScriptedCluster troupe, Message message) {
         return message instanceof RepairReply reply
                 && troupe.said(sender.value(), RepairReply.class).contains(reply);
     }
 
     /** From the second place to one at which it holds no three copies. */
     private static boolean movesBehind(Ring before, Ring next, Key key) {
-        List<NodeId> old = Troupe.list(before, key);
-        List<NodeId> to = Troupe.list(next, key);
+        List<NodeId> old = ScriptedCluster.list(before, key);
+        List<NodeId> to = ScriptedCluster.list(next, key);
         return to.indexOf(old.get(1)) >= COPIES && to.indexOf(old.getFirst()) < COPIES;
     }
 }

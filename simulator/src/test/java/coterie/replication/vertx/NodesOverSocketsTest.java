@@ -7,13 +7,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.Node;
-import coterie.replication.agreed.AgreedState;
-import coterie.replication.api.Count;
+import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.shard.NodeSettings;
 import coterie.replication.shard.ShardParts;
@@ -65,7 +65,7 @@ class NodesOverSocketsTest {
                             Recorder.await(made),
                             event -> {}));
         }
-        Node node = new Node(self, AgreedState.initial(RING), NodeSettings.DEFAULT, parts);
+        Node node = new Node(self, ClusterMetadata.initial(RING), NodeSettings.DEFAULT, parts);
         fixture.start(transport, node);
         node.start();
         return new Running(node, transport);
@@ -109,7 +109,8 @@ class NodesOverSocketsTest {
         return Key.of("cities", ("k" + number).getBytes(UTF_8));
     }
 
-    private static WriteOutcome put(Running at, int number, Integer n, Count w) throws Exception {
+    private static WriteOutcome put(Running at, int number, Integer n, ReplicaCount w)
+            throws Exception {
         BlockingQueue<WriteOutcome> outcomes = new LinkedBlockingQueue<>();
         Content content = new Content("text/plain", ("v" + number).getBytes(UTF_8));
         at.node()
@@ -119,7 +120,8 @@ class NodesOverSocketsTest {
         return Recorder.await(outcomes);
     }
 
-    private static void assertFound(Running at, int number, Integer n, Count r) throws Exception {
+    private static void assertFound(Running at, int number, Integer n, ReplicaCount r)
+            throws Exception {
         BlockingQueue<ReadOutcome> outcomes = new LinkedBlockingQueue<>();
         at.node().get(new GetRequest(key(number), null, n, r, null, TIMEOUT_NANOS), outcomes::add);
         assertThat(Recorder.await(outcomes))
@@ -139,12 +141,12 @@ class NodesOverSocketsTest {
     void storeAndFindValuesAnywhere() throws Exception {
         List<Running> nodes = startAll();
         for (int i = 0; i < KEYS; i++) {
-            assertThat(put(nodes.get(i % 3), i, 3, Count.Word.ALL))
+            assertThat(put(nodes.get(i % 3), i, 3, ReplicaCount.Word.ALL))
                     .isInstanceOf(WriteOutcome.Written.class);
         }
         for (int i = 0; i < KEYS; i++) {
-            assertFound(nodes.get((i + 1) % 3), i, 3, Count.Word.ONE);
-            assertFound(nodes.get((i + 2) % 3), i, 3, Count.Word.ALL);
+            assertFound(nodes.get((i + 1) % 3), i, 3, ReplicaCount.Word.ONE);
+            assertFound(nodes.get((i + 2) % 3), i, 3, ReplicaCount.Word.ALL);
         }
         BlockingQueue<ListOutcome> listed = new LinkedBlockingQueue<>();
         nodes.getFirst()
@@ -161,9 +163,9 @@ class NodesOverSocketsTest {
     void forwardWritesToTheNodeThatHasTheKey() throws Exception {
         List<Running> nodes = startAll();
         for (int i = 0; i < KEYS; i++) {
-            assertThat(put(nodes.get(i % 3), i, 1, Count.Word.ONE))
+            assertThat(put(nodes.get(i % 3), i, 1, ReplicaCount.Word.ONE))
                     .isInstanceOf(WriteOutcome.Written.class);
-            assertFound(nodes.get((i + 1) % 3), i, 1, Count.Word.ONE);
+            assertFound(nodes.get((i + 1) % 3), i, 1, ReplicaCount.Word.ONE);
         }
     }
 
@@ -172,15 +174,15 @@ class NodesOverSocketsTest {
         List<Running> nodes = startAll();
         Running one = nodes.get(0);
         Running two = nodes.get(1);
-        assertThat(put(one, 0, 3, Count.Word.ALL)).isInstanceOf(WriteOutcome.Written.class);
+        assertThat(put(one, 0, 3, ReplicaCount.Word.ALL)).isInstanceOf(WriteOutcome.Written.class);
 
         Fixture.await(nodes.get(2).transport().abort());
         awaitConnected(one, 1);
         awaitConnected(two, 1);
         for (int i = 1; i < 20; i++) {
-            assertThat(put(i % 2 == 0 ? one : two, i, 3, Count.Word.QUORUM))
+            assertThat(put(i % 2 == 0 ? one : two, i, 3, ReplicaCount.Word.QUORUM))
                     .isInstanceOf(WriteOutcome.Written.class);
-            assertFound(i % 2 == 0 ? two : one, i, 3, Count.Word.QUORUM);
+            assertFound(i % 2 == 0 ? two : one, i, 3, ReplicaCount.Word.QUORUM);
         }
 
         Running again = start(N3);
@@ -188,7 +190,7 @@ class NodesOverSocketsTest {
             awaitConnected(node, 2);
         }
         for (int i = 0; i < 20; i++) {
-            assertFound(again, i, 3, Count.Word.ALL);
+            assertFound(again, i, 3, ReplicaCount.Word.ALL);
         }
     }
 }

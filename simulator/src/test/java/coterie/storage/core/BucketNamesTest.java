@@ -7,9 +7,9 @@ import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
 import coterie.storage.CellListener;
 import coterie.storage.CellUpdate;
-import coterie.storage.Drop;
+import coterie.storage.DropRecord;
 import coterie.storage.EngineHarness;
-import coterie.storage.Expected;
+import coterie.storage.ExpectedVersion;
 import coterie.storage.Merge;
 import coterie.storage.SharedRecord;
 import coterie.storage.Update;
@@ -47,7 +47,7 @@ final class BucketNamesTest {
         Update update =
                 isThere
                         ? new Merge(new SharedRecord(VALUE, 3), false)
-                        : new Drop(new Expected(key, VersionDigest.of(key, VALUE, 3)));
+                        : new DropRecord(new ExpectedVersion(key, VersionDigest.of(key, VALUE, 3)));
         shard.engine().update(key, update, _ -> isDurable = true);
     }
 

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
+import coterie.storage.CommitStep;
 import coterie.storage.CoordinatedWrite;
 import coterie.storage.EngineHarness;
 import coterie.storage.EngineProbe;
-import coterie.storage.Held;
+import coterie.storage.RecordLookup;
 import coterie.storage.Slot;
-import coterie.storage.Step;
 import coterie.storage.UpdateListener;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.version.Content;
@@ -99,8 +99,8 @@ class CrashModelTest {
             shard.engine()
                     .update(
                             List.of(
-                                    new Step(slot("k" + key), write, listener),
-                                    new Step(slot("twin" + key), write, listener)));
+                                    new CommitStep(slot("k" + key), write, listener),
+                                    new CommitStep(slot("twin" + key), write, listener)));
         }
 
         private static Slot slot(String key) {
@@ -120,7 +120,7 @@ class CrashModelTest {
         }
 
         private long read(String key) {
-            List<Held> heard = new ArrayList<>();
+            List<RecordLookup> heard = new ArrayList<>();
             shard.engine().read(EngineProbe.key(key), heard::add);
             List<Sibling> siblings = heard.getFirst().siblings().values();
             assertThat(siblings).hasSizeLessThanOrEqualTo(1);

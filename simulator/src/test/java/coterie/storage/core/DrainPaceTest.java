@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.storage.CoordinatedWrite;
 import coterie.storage.EngineHarness;
 import coterie.storage.EngineProbe;
-import coterie.storage.OwedChange;
+import coterie.storage.PendingRepairChange;
 import coterie.storage.SiblingLimits;
-import coterie.storage.table.Table;
+import coterie.storage.table.ShardTable;
 import coterie.storage.version.Content;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -15,9 +15,9 @@ import org.junit.jupiter.api.Test;
 
 /** When the pieces of a batch go that has come of age. */
 class DrainPaceTest {
-    private static final int KEYS = 20 * Drain.PIECE_ROWS;
+    private static final int KEYS = 20 * Flusher.PIECE_ROWS;
     private static final long MEMORY_BYTES = 16 << 20;
-    private static final long AGE_NANOS = Backlog.AGE_STEP_NANOS;
+    private static final long AGE_NANOS = FlushTrigger.AGE_STEP_NANOS;
     private static final SiblingLimits LARGE = new SiblingLimits(1, 1 << 20);
 
     private final SimulatedHarness shard =
@@ -42,13 +42,13 @@ class DrainPaceTest {
     @BeforeEach
     void beginABatch() {
         write("k", KEYS, 1);
-        shard.runUntil(() -> !shard.disk().table(Table.LISTING).isEmpty());
+        shard.runUntil(() -> !shard.disk().table(ShardTable.LISTING).isEmpty());
         begunNanos = shard.nanos();
     }
 
     /** The share of the greatest age that passes until the tables have so many records. */
     private double ageUntil(int records) {
-        shard.runUntil(() -> shard.disk().table(Table.RECORDS).size() >= records);
+        shard.runUntil(() -> shard.disk().table(ShardTable.RECORDS).size() >= records);
         return (double) (shard.nanos() - begunNanos) / AGE_NANOS;
     }
 
@@ -68,7 +68,7 @@ class DrainPaceTest {
 
     @Test
     void whereTheDiskHasNoRoomForAllAtOnceTheyGoOneByOne() {
-        shard.disk().limitTransactions(Room.HEADROOM_BYTES);
+        shard.disk().limitTransactions(DiskSpaceGuard.HEADROOM_BYTES);
 
         write("large", 16, (int) MEMORY_BYTES / 32);
 
@@ -80,11 +80,11 @@ class DrainPaceTest {
     void onSuchADiskAPieceOfLargeValuesHasFewOfThem() {
         write("large", 16, (int) MEMORY_BYTES / 32);
         ageUntil(KEYS);
-        shard.disk().limitTransactions(Room.HEADROOM_BYTES);
+        shard.disk().limitTransactions(DiskSpaceGuard.HEADROOM_BYTES);
 
         shard.shut();
 
-        assertThat(shard.disk().table(Table.RECORDS)).hasSize(KEYS + 16);
+        assertThat(shard.disk().table(ShardTable.RECORDS)).hasSize(KEYS + 16);
         assertThat(shard.disk().tooLarge()).isEqualTo(1);
     }
 
@@ -107,7 +107,7 @@ class DrainPaceTest {
     void aGroupThatChangedNoRowIsTakenOverToo() {
         shard.restart();
         durable = 0;
-        shard.engine().change(new OwedChange.AcknowledgeStart(List.of()), () -> durable++);
+        shard.engine().change(new PendingRepairChange.AcknowledgeStart(List.of()), () -> durable++);
         shard.runUntil(() -> durable == 1);
 
         try (Engine.Flush flush = ((Engine) shard.engine()).flush()) {

@@ -6,11 +6,11 @@ import coterie.ring.NodeId;
 import coterie.storage.CoordinatedWrite;
 import coterie.storage.EngineHarness;
 import coterie.storage.EngineProbe;
-import coterie.storage.KeepHint;
 import coterie.storage.Merge;
 import coterie.storage.SharedRecord;
 import coterie.storage.SiblingLimits;
 import coterie.storage.Slot;
+import coterie.storage.StoreHint;
 import coterie.storage.Update;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.version.Actor;
@@ -93,16 +93,16 @@ class GroupSizeTest {
     /** Each is there as bytes and as a record. */
     @Test
     void aGroupEndsWithTheHintsThatItWrites() {
-        groupsOf(GroupSizeTest::hint, new KeepHint(LARGE, true));
+        groupsOf(GroupSizeTest::hint, new StoreHint(LARGE, true));
 
         int half = RECORDS_OF_A_GROUP / 2;
-        assertThat(groupsOf(GroupSizeTest::hint, new KeepHint(SMALL, true)))
+        assertThat(groupsOf(GroupSizeTest::hint, new StoreHint(SMALL, true)))
                 .containsExactly(half, half, half, half, 1);
     }
 
     @Test
     void eachWriteOfOneLargeHintCountsSinceItHasACopyOfItsOwn() {
-        groupsOf(GroupSizeTest::hint, new KeepHint(LARGE, true));
+        groupsOf(GroupSizeTest::hint, new StoreHint(LARGE, true));
 
         assertThat(groupsOf(_ -> hint(0), BESIDE))
                 .containsExactly(RECORDS_OF_A_GROUP - 1, RECORDS_OF_A_GROUP - 1, 3);

@@ -8,16 +8,16 @@ import coterie.ring.Partitioner;
 import coterie.storage.CoordinatedWrite;
 import coterie.storage.EngineHarness;
 import coterie.storage.EngineProbe;
-import coterie.storage.Held;
+import coterie.storage.RecordLookup;
 import coterie.storage.StoredRecord;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.core.UpdateQueue.Offer;
-import coterie.storage.core.UpdateQueue.Question;
+import coterie.storage.core.UpdateQueue.TreeTask;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeView;
 import coterie.storage.merkle.VersionDigest;
-import coterie.storage.table.Table;
+import coterie.storage.table.ShardTable;
 import coterie.storage.version.Content;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -54,9 +54,9 @@ final class ShardTreesTest {
     }
 
     private VersionDigest stored() {
-        List<Held> heard = new ArrayList<>();
+        List<RecordLookup> heard = new ArrayList<>();
         shard.engine().read(KEY, heard::add);
-        StoredRecord record = ((Held.Found) heard.getFirst()).record();
+        StoredRecord record = ((RecordLookup.Found) heard.getFirst()).record();
         return VersionDigest.of(KEY, record.siblings(), record.copies());
     }
 
@@ -97,9 +97,9 @@ final class ShardTreesTest {
     void storedTreesThatAreDamagedAreNotTrusted() {
         write("v");
         shard.shut();
-        byte[] trees = shard.disk().table(Table.TREES).lastEntry().getValue();
+        byte[] trees = shard.disk().table(ShardTable.TREES).lastEntry().getValue();
         trees[trees.length - 1] ^= 1;
-        trees = shard.disk().table(Table.TREES).firstEntry().getValue();
+        trees = shard.disk().table(ShardTable.TREES).firstEntry().getValue();
         trees[trees.length - 1] ^= 1;
         shard.start();
         assertThat(root().trusted()).isFalse();
@@ -109,14 +109,14 @@ final class ShardTreesTest {
     void nothingIsLeftOfStoredTreesOnceTheShardIsOpen() {
         write("v");
         shard.restart();
-        assertThat(shard.disk().table(Table.TREES)).isEmpty();
+        assertThat(shard.disk().table(ShardTable.TREES)).isEmpty();
         assertThat(root().trusted()).isTrue();
     }
 
     @Test
     void noMoreRequestsWaitThanTheirBound() {
         UpdateQueue queue = new UpdateQueue(SETTINGS.queue(), () -> {});
-        Question request = new Question.OfTree(TreeQuery.root(PARTITION, 1), view -> {});
+        TreeTask request = new TreeTask.OfTree(TreeQuery.root(PARTITION, 1), view -> {});
         for (int i = 0; i < UpdateQueue.MAX_REQUESTS; i++) {
             assertThat(queue.ask(request)).isEqualTo(Offer.TAKEN);
         }
@@ -129,16 +129,16 @@ final class ShardTreesTest {
 
     @Test
     void moreDamageThanAnybodyRemembersCostsEveryTreeTheTrust() {
-        DamageReports reports = new DamageReports();
-        TreeUpkeep upkeep = new TreeUpkeep(PARTITIONER, true);
+        CorruptionReports reports = new CorruptionReports();
+        TreeUpdater upkeep = new TreeUpdater(PARTITIONER, true);
         Key elsewhere = elsewhere();
         byte[] key = KeyCodec.recordKey(PARTITIONER.of(elsewhere), elsewhere);
-        for (int i = 0; i < DamageReports.MAX_WAITING; i++) {
+        for (int i = 0; i < CorruptionReports.MAX_WAITING; i++) {
             reports.met(key);
         }
         reports.drain(upkeep);
         assertThat(upkeep.view(TreeQuery.root(PARTITION, 1), 0).trusted()).isTrue();
-        for (int i = 0; i <= DamageReports.MAX_WAITING; i++) {
+        for (int i = 0; i <= CorruptionReports.MAX_WAITING; i++) {
             reports.met(key);
         }
         reports.drain(upkeep);

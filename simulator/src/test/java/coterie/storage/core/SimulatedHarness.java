@@ -12,7 +12,7 @@ import coterie.storage.StorageEngine;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.Output;
 import coterie.storage.core.SimulatedShard.World;
-import coterie.storage.table.Table;
+import coterie.storage.table.ShardTable;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -66,7 +66,7 @@ final class SimulatedHarness implements EngineHarness {
     }
 
     private SimulatedShard open() {
-        long most = capacityBytes + RESERVE_BYTES + Room.HEADROOM_BYTES;
+        long most = capacityBytes + RESERVE_BYTES + DiskSpaceGuard.HEADROOM_BYTES;
         StorageSettings settings =
                 StorageSettings.defaults(1)
                         .withReserveBytes(RESERVE_BYTES)
@@ -163,7 +163,7 @@ final class SimulatedHarness implements EngineHarness {
         shard = open();
     }
 
-    private void damage(Table table, Output key) {
+    private void damage(ShardTable table, Output key) {
         restart(); // so that a table holds it, not the log alone
         assertThat(disk.corrupt(table, key.toBytes())).isTrue();
     }
@@ -172,21 +172,21 @@ final class SimulatedHarness implements EngineHarness {
     public void damage(Key key) {
         Output out = new Output();
         KeyCodec.encodeRecordKey(out, PARTITIONER.of(key), key);
-        damage(Table.RECORDS, out);
+        damage(ShardTable.RECORDS, out);
     }
 
     @Override
     public void damageHint(NodeId target, Key key) {
         Output out = new Output();
         KeyCodec.encodeHintKey(out, target, key);
-        damage(Table.HINTS, out);
+        damage(ShardTable.HINTS, out);
     }
 
     @Override
     public void damageHintOrder(NodeId target, long order) {
         Output out = new Output();
         KeyCodec.encodeHintOrderKey(out, target, order);
-        damage(Table.HINT_ORDER, out);
+        damage(ShardTable.HINT_ORDER, out);
     }
 
     @Override
@@ -197,7 +197,7 @@ final class SimulatedHarness implements EngineHarness {
         } else {
             KeyCodec.encodeRecordKey(out, partition, key);
         }
-        damage(Table.CELLS, out);
+        damage(ShardTable.CELLS, out);
     }
 
     @Override

@@ -9,10 +9,10 @@ import coterie.storage.Change;
 import coterie.storage.CoordinatedWrite;
 import coterie.storage.EngineHarness;
 import coterie.storage.EngineProbe;
-import coterie.storage.Held;
 import coterie.storage.HintScan;
 import coterie.storage.Listing;
 import coterie.storage.Merge;
+import coterie.storage.RecordLookup;
 import coterie.storage.Scan;
 import coterie.storage.SharedRecord;
 import coterie.storage.TombstoneScan;
@@ -73,7 +73,7 @@ class SimulatedShardTest {
     }
 
     private Siblings read() {
-        List<Held> heard = new ArrayList<>();
+        List<RecordLookup> heard = new ArrayList<>();
         harness.engine().read(KEY, heard::add);
         return heard.getFirst().siblings();
     }

@@ -5,11 +5,11 @@ import coterie.ring.Partitioner;
 import coterie.storage.CellListener;
 import coterie.storage.Cells;
 import coterie.storage.Change;
-import coterie.storage.Collect;
+import coterie.storage.CommitStep;
 import coterie.storage.CoordinatedWrite;
-import coterie.storage.Held;
+import coterie.storage.Purge;
+import coterie.storage.RecordLookup;
 import coterie.storage.Slot;
-import coterie.storage.Step;
 import coterie.storage.StoredRecord;
 import coterie.storage.Update;
 import coterie.storage.UpdateOutcome;
@@ -17,12 +17,12 @@ import coterie.storage.UpdateOutcome.Cause;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.core.UpdateQueue.Pending;
 import coterie.storage.core.UpdateQueue.PendingCells;
-import coterie.storage.core.UpdateQueue.PendingOwed;
+import coterie.storage.core.UpdateQueue.QueuedRepairChange;
 import coterie.storage.core.UpdateQueue.Work;
-import coterie.storage.table.ChangingCells;
-import coterie.storage.table.Decision;
-import coterie.storage.table.Ledger;
+import coterie.storage.table.BufferedCells;
+import coterie.storage.table.SideTableSummary;
 import coterie.storage.table.SideTransaction;
+import coterie.storage.table.StagedChange;
 import coterie.storage.version.DivergedException;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,14 +36,14 @@ import org.jspecify.annotations.Nullable;
 final class Applier {
 
     private final Tables tables;
-    private final Dots dots;
+    private final DotSequence dots;
     private final Partitioner partitioner;
     private final StorageSettings settings;
-    private final Host host;
+    private final EngineRuntime host;
     private final LongAdder diverged = new LongAdder();
-    private Group group = new Group();
-    private Above above = Above.NOTHING;
-    private Ledger ledger = Ledger.EMPTY;
+    private WriteBatch group = new WriteBatch();
+    private OverlayStack above = OverlayStack.NOTHING;
+    private SideTableSummary ledger = SideTableSummary.EMPTY;
     private @Nullable SideTransaction side;
 
     /** Of records that wait for the sync with their listeners, and not in the group. */
@@ -51,10 +51,10 @@ final class Applier {
 
     Applier(
             Tables tables,
-            Dots dots,
+            DotSequence dots,
             Partitioner partitioner,
             StorageSettings settings,
-            Host host) {
+            EngineRuntime host) {
         this.tables = tables;
         this.dots = dots;
         this.partitioner = partitioner;
@@ -71,19 +71,25 @@ final class Applier {
      * @param committed the side tables summed up, as far as they are synced
      * @param leave what there is room for
      */
-    Turn apply(List<Work> taken, Group over, Above beneath, Ledger committed, Leave leave) {
+    Turn apply(
+            List<Work> taken,
+            WriteBatch over,
+            OverlayStack beneath,
+            SideTableSummary committed,
+            SpaceAvailable leave) {
         group = over;
         above = beneath;
         ledger = committed;
         side = null;
         besideBytes = 0;
         long fullAtBytes = group.bytes() + UpdateQueue.MAX_BATCH_BYTES;
-        List<Applied> applied = new ArrayList<>(taken.size());
+        List<AppliedUpdate> applied = new ArrayList<>(taken.size());
         int next = 0;
         try (ReadView snapshot = tables.writing().renew()) {
             while (next < taken.size() && group.bytes() + besideBytes < fullAtBytes) {
                 switch (taken.get(next++)) {
-                    case PendingOwed owed -> side(snapshot).apply(owed.change(), owed.durable());
+                    case QueuedRepairChange owed ->
+                            side(snapshot).apply(owed.change(), owed.durable());
                     case Pending pending -> {
                         boolean hasRoom =
                                 pending.mayUseReserve() ? leave.forDeletes() : leave.forWrites();
@@ -101,10 +107,10 @@ final class Applier {
     }
 
     /** The updates that were applied, and those left for the next iteration. */
-    record Turn(List<Applied> applied, List<Work> left) {}
+    record Turn(List<AppliedUpdate> applied, List<Work> left) {}
 
     /** Whether there is disk space for writes and for deletes. */
-    record Leave(boolean forWrites, boolean forDeletes) {}
+    record SpaceAvailable(boolean forWrites, boolean forDeletes) {}
 
     private SideTransaction side(ReadView snapshot) {
         SideTransaction present = side;
@@ -127,19 +133,20 @@ final class Applier {
     }
 
     /** Decides on all steps first: nothing is changed where one of them is rejected. */
-    private void apply(Pending pending, boolean hasRoom, ReadView snapshot, List<Applied> applied) {
-        List<Step> steps = pending.steps();
-        List<Decision> decisions = new ArrayList<>(steps.size());
+    private void apply(
+            Pending pending, boolean hasRoom, ReadView snapshot, List<AppliedUpdate> applied) {
+        List<CommitStep> steps = pending.steps();
+        List<StagedChange> decisions = new ArrayList<>(steps.size());
         UpdateOutcome rejected = decide(steps, hasRoom, snapshot, decisions);
         if (rejected != null) {
             pending.ended(rejected).forEach(applied::add);
             return;
         }
         for (int i = 0; i < decisions.size(); i++) {
-            Decision decision = decisions.get(i);
+            StagedChange decision = decisions.get(i);
             decision.carryOut().run();
             besideBytes += bytesBesideGroup(steps.get(i).slot(), decision.change());
-            applied.add(new Applied.Decided(steps.get(i).listener(), decision.change()));
+            applied.add(new AppliedUpdate.Decided(steps.get(i).listener(), decision.change()));
         }
     }
 
@@ -153,35 +160,40 @@ final class Applier {
                 : 0;
     }
 
-    private <A> Applied apply(PendingCells<A> pending, boolean hasRoom, ReadView snapshot) {
+    private <A> AppliedUpdate apply(PendingCells<A> pending, boolean hasRoom, ReadView snapshot) {
         CellListener<A> listener = pending.listener();
         if (!listener.isStillWanted()) {
-            return new Applied.Ended(listener::failed, new UpdateOutcome.Rejected(Cause.EXPIRED));
+            return new AppliedUpdate.Ended(
+                    listener::failed, new UpdateOutcome.Rejected(Cause.EXPIRED));
         }
         if (!hasRoom) {
-            return new Applied.Ended(listener::failed, new UpdateOutcome.Rejected(Cause.FULL));
+            return new AppliedUpdate.Ended(
+                    listener::failed, new UpdateOutcome.Rejected(Cause.FULL));
         }
         Cells cells =
-                new ChangingCells(
+                new BufferedCells(
                         partitioner,
                         pending.partition(),
                         new LayeredRows(above.under(group), snapshot),
                         group::changing);
-        return new Applied.Answered<>(listener, pending.update().apply(cells));
+        return new AppliedUpdate.Answered<>(listener, pending.update().apply(cells));
     }
 
     /** Returns why nothing is to be changed, or null. */
     private @Nullable UpdateOutcome decide(
-            List<Step> steps, boolean hasRoom, ReadView snapshot, List<Decision> decisions) {
+            List<CommitStep> steps,
+            boolean hasRoom,
+            ReadView snapshot,
+            List<StagedChange> decisions) {
         StoredRecord written = null;
-        for (Step step : steps) {
+        for (CommitStep step : steps) {
             if (!step.listener().isStillWanted()) {
                 return new UpdateOutcome.Rejected(Cause.EXPIRED);
             }
             if (!hasRoom) {
                 return new UpdateOutcome.Rejected(Cause.FULL);
             }
-            Decision decision;
+            StagedChange decision;
             try {
                 decision = decide(step.slot(), step.update().after(written), snapshot);
             } catch (DivergedException e) {
@@ -195,7 +207,7 @@ final class Applier {
             if (decision == null) {
                 return new UpdateOutcome.Rejected(Cause.FULL);
             }
-            if (decision.change() instanceof Change.Refuse reject) {
+            if (decision.change() instanceof Change.WriteRejection reject) {
                 return new UpdateOutcome.Refused(reject);
             }
             if (step.update() instanceof CoordinatedWrite
@@ -207,7 +219,7 @@ final class Applier {
         return null;
     }
 
-    private @Nullable Decision decide(Slot slot, Update update, ReadView snapshot) {
+    private @Nullable StagedChange decide(Slot slot, Update update, ReadView snapshot) {
         if (update instanceof CoordinatedWrite) {
             dots.settle();
         }
@@ -217,47 +229,48 @@ final class Applier {
         };
     }
 
-    private Decision decide(Key key, Update update, ReadView snapshot) {
+    private StagedChange decide(Key key, Update update, ReadView snapshot) {
         byte[] recordKey = KeyCodec.recordKey(partitioner.of(key), key);
-        Held held = held(recordKey, snapshot);
+        RecordLookup held = held(recordKey, snapshot);
         Change change = update.apply(held, dots);
         return switch (change) {
             case Change.Store(StoredRecord record, var _) ->
-                    new Decision(change, () -> put(key, recordKey, record, held, snapshot));
-            case Change.Remove _ when held instanceof Held.Found ->
-                    new Decision(change, () -> remove(key, recordKey, held, snapshot));
+                    new StagedChange(change, () -> put(key, recordKey, record, held, snapshot));
+            case Change.Remove _ when held instanceof RecordLookup.Found ->
+                    new StagedChange(change, () -> remove(key, recordKey, held, snapshot));
             case Change.Remove _,
                     Change.Keep _,
                     Change.Differs _,
                     Change.Dropped _,
-                    Change.Refuse _ ->
-                    Decision.toLeave(change);
+                    Change.WriteRejection _ ->
+                    StagedChange.toLeave(change);
         };
     }
 
-    private void remove(Key key, byte[] recordKey, Held held, ReadView snapshot) {
+    private void remove(Key key, byte[] recordKey, RecordLookup held, ReadView snapshot) {
         group.list(KeyCodec.listingKeyOf(recordKey), false);
         group.put(key, recordKey, null, held);
         side(snapshot).unlist(recordKey);
     }
 
-    private Held held(byte[] recordKey, ReadView snapshot) {
-        Held applied = group.record(recordKey);
-        Held synced = applied != null ? applied : above.get(recordKey);
+    private RecordLookup held(byte[] recordKey, ReadView snapshot) {
+        RecordLookup applied = group.record(recordKey);
+        RecordLookup synced = applied != null ? applied : above.get(recordKey);
         return synced != null ? synced : snapshot.record(recordKey);
     }
 
-    private void put(Key key, byte[] recordKey, StoredRecord record, Held held, ReadView snapshot) {
+    private void put(
+            Key key, byte[] recordKey, StoredRecord record, RecordLookup held, ReadView snapshot) {
         // A listing shows whatever a point read has found, so the record comes last.
-        if (!(held instanceof Held.Found)) {
+        if (!(held instanceof RecordLookup.Found)) {
             group.list(KeyCodec.listingKeyOf(recordKey), true);
         }
         group.put(key, recordKey, record, held);
-        if (Collect.awaits(record, settings.keptIdle())) {
+        if (Purge.awaits(record, settings.keptIdle())) {
             side(snapshot).list(key, recordKey, record);
-        } else if (held instanceof Held.Damaged
-                || (held instanceof Held.Found(StoredRecord before)
-                        && Collect.awaits(before, settings.keptIdle()))) {
+        } else if (held instanceof RecordLookup.Damaged
+                || (held instanceof RecordLookup.Found(StoredRecord before)
+                        && Purge.awaits(before, settings.keptIdle()))) {
             side(snapshot).unlist(recordKey);
         }
     }

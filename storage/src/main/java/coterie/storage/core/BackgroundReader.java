@@ -14,11 +14,11 @@ import org.jspecify.annotations.Nullable;
 final class BackgroundReader {
 
     private final Tables tables;
-    private final Layers layers;
+    private final WriteBuffers layers;
     private final Writer writer;
-    private final Host host;
+    private final EngineRuntime host;
 
-    BackgroundReader(Tables tables, Layers layers, Writer writer, Host host) {
+    BackgroundReader(Tables tables, WriteBuffers layers, Writer writer, EngineRuntime host) {
         this.tables = tables;
         this.layers = layers;
         this.writer = writer;
@@ -44,7 +44,7 @@ final class BackgroundReader {
             return null;
         }
         // Records show what reads show. The other tables show only what is synced.
-        Above above =
+        OverlayStack above =
                 scan instanceof Scan || scan instanceof Listing
                         ? layers.visible()
                         : layers.synced();

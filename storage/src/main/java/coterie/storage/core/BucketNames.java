@@ -2,7 +2,7 @@ package coterie.storage.core;
 
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.MalformedException;
-import coterie.storage.table.Table;
+import coterie.storage.table.ShardTable;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.SortedSet;
@@ -16,16 +16,16 @@ import org.jspecify.annotations.Nullable;
 final class BucketNames {
 
     private final Tables tables;
-    private final Layers layers;
+    private final WriteBuffers layers;
 
-    BucketNames(Tables tables, Layers layers) {
+    BucketNames(Tables tables, WriteBuffers layers) {
         this.tables = tables;
         this.layers = layers;
     }
 
     /** Those of records, or of cells that are listed. */
     SortedSet<String> all(boolean ofCells) throws MalformedException {
-        Table index = ofCells ? Table.CELL_LISTING : Table.LISTING;
+        ShardTable index = ofCells ? ShardTable.CELL_LISTING : ShardTable.LISTING;
         SortedSet<String> buckets = new TreeSet<>();
         for (byte[] row = next(index, new byte[1]); row != null; ) {
             String bucket = KeyCodec.decodeListingKey(ByteBuffer.wrap(row)).bucket();
@@ -39,10 +39,11 @@ final class BucketNames {
     }
 
     /** The first listing key from there on, or null. */
-    private byte @Nullable [] next(Table index, byte[] from) {
-        Above above = layers.synced();
+    private byte @Nullable [] next(ShardTable index, byte[] from) {
+        OverlayStack above = layers.synced();
         try (ReadView view = tables.background().renew();
-                Walk walk = new Walk(above, view, index, Walk.ANY_PREFIX, from)) {
+                MergingCursor walk =
+                        new MergingCursor(above, view, index, MergingCursor.ANY_PREFIX, from)) {
             while (walk.next()) {
                 if (walk.value() != null) {
                     return walk.key();

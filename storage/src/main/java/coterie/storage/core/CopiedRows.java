@@ -2,7 +2,7 @@ package coterie.storage.core;
 
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.MalformedException;
-import coterie.storage.table.Table;
+import coterie.storage.table.ShardTable;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;
@@ -15,7 +15,7 @@ public final class CopiedRows {
     private static final int BUFFER_BYTES = 8_192;
 
     private final DataInputStream in;
-    private Table table = Table.RECORDS;
+    private ShardTable table = ShardTable.RECORDS;
     private byte[] key = {};
     private int unread;
 
@@ -31,7 +31,10 @@ public final class CopiedRows {
             return false;
         }
         try {
-            table = number == Table.SHARD.number() ? Table.SHARD : Table.logged(number);
+            table =
+                    number == ShardTable.SHARD.number()
+                            ? ShardTable.SHARD
+                            : ShardTable.logged(number);
         } catch (MalformedException e) {
             throw new IOException(e.getMessage(), e);
         }
@@ -43,7 +46,7 @@ public final class CopiedRows {
         return true;
     }
 
-    public Table table() {
+    public ShardTable table() {
         return table;
     }
 

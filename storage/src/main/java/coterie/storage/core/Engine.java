@@ -6,13 +6,13 @@ import coterie.ring.Partitioner;
 import coterie.storage.CellListener;
 import coterie.storage.CellReader;
 import coterie.storage.CellUpdate;
-import coterie.storage.DiscardDamaged;
-import coterie.storage.Held;
+import coterie.storage.CommitStep;
+import coterie.storage.DiscardCorruptHint;
 import coterie.storage.HintCount;
-import coterie.storage.Owed;
-import coterie.storage.OwedChange;
+import coterie.storage.PendingRepair;
+import coterie.storage.PendingRepairChange;
+import coterie.storage.RecordLookup;
 import coterie.storage.Slot;
-import coterie.storage.Step;
 import coterie.storage.StorageEngine;
 import coterie.storage.StorageStatistics;
 import coterie.storage.TableScan;
@@ -23,15 +23,15 @@ import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.core.UpdateQueue.Offer;
 import coterie.storage.core.UpdateQueue.Pending;
 import coterie.storage.core.UpdateQueue.PendingCells;
-import coterie.storage.core.UpdateQueue.PendingOwed;
-import coterie.storage.core.UpdateQueue.Question;
+import coterie.storage.core.UpdateQueue.QueuedRepairChange;
+import coterie.storage.core.UpdateQueue.TreeTask;
 import coterie.storage.core.UpdateQueue.Work;
 import coterie.storage.log.CommitLog;
 import coterie.storage.log.Segments;
 import coterie.storage.merkle.Rehash;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeView;
-import coterie.storage.table.Table;
+import coterie.storage.table.ShardTable;
 import java.io.IOException;
 import java.util.List;
 import java.util.SortedMap;
@@ -54,25 +54,25 @@ public final class Engine implements StorageEngine {
     /** The log keeps this part of an overlay's memory for its drafts. */
     private static final int DRAFTS_IN_OVERLAY = 8;
 
-    private final Host host;
+    private final EngineRuntime host;
     private final Partitioner partitioner;
     private final Disk disk;
     private final Tables tables;
     private final CommitLog log;
-    private final Layers layers;
-    private final Dots dots;
+    private final WriteBuffers layers;
+    private final DotSequence dots;
     private final long recoveredPosition;
-    private final Room room;
+    private final DiskSpaceGuard room;
     private final UpdateQueue queue;
     private final GroupCommit groups;
-    private final Drain drain;
+    private final Flusher drain;
     private final Applier applier;
     private final Writer writer;
     private final InlineReader inline;
     private final BackgroundReader reader;
 
     /** The persistent resources of a shard. */
-    public record Disk(SortedTables tables, Segments log, Space space) {}
+    public record Disk(SortedTables tables, Segments log, DiskSpace space) {}
 
     private Engine(
             Disk disk,
@@ -80,7 +80,7 @@ public final class Engine implements StorageEngine {
             CommitLog log,
             Partitioner partitioner,
             StorageSettings settings,
-            Host host)
+            EngineRuntime host)
             throws IOException {
         this.host = host;
         this.partitioner = partitioner;
@@ -91,19 +91,26 @@ public final class Engine implements StorageEngine {
         KeyedHash hash = new KeyedHash(run);
         long memoryBytes = settings.overlayBytes();
         ShardState found =
-                new Recovery(tables, log, disk.space(), partitioner, memoryBytes, hash, host.log())
+                new CommitLogReplay(
+                                tables,
+                                log,
+                                disk.space(),
+                                partitioner,
+                                memoryBytes,
+                                hash,
+                                host.log())
                         .recover();
         recoveredPosition = found.commits();
-        dots = new Dots(found, run, host.random());
+        dots = new DotSequence(found, run, host.random());
         ShardTrees trees = ShardTrees.load(tables, partitioner, found, host);
         ShardState opened = dots.next(false, null);
         tables.begin(opened);
         dots.committed(opened);
         log.begin(run);
         long records = tables.fill(Reader.WRITER).records();
-        layers = new Layers(settings.durability() == Durability.ASYNC, records, hash);
-        room = new Room(tables, disk.space(), settings.map().maxBytes(), host);
-        drain = new Drain(tables, log, layers, room, host, opened.commits(), memoryBytes);
+        layers = new WriteBuffers(settings.durability() == Durability.ASYNC, records, hash);
+        room = new DiskSpaceGuard(tables, disk.space(), settings.map().maxBytes(), host);
+        drain = new Flusher(tables, log, layers, room, host, opened.commits(), memoryBytes);
         groups = new GroupCommit(tables, log, layers, drain, dots, trees, host);
         applier = new Applier(tables, dots, partitioner, settings, host);
         queue = new UpdateQueue(settings.queue(), host::wakeWriterSoon);
@@ -122,11 +129,11 @@ public final class Engine implements StorageEngine {
      * @param settings whose bound for hints is this shard's part
      */
     public static Engine open(
-            Disk disk, Host host, Partitioner partitioner, StorageSettings settings)
+            Disk disk, EngineRuntime host, Partitioner partitioner, StorageSettings settings)
             throws IOException {
         Tables tables = new Tables(disk.tables(), host.log());
         CommitLog log = CommitLog.open(disk.log());
-        log.keepSpare(Backlog.LOG_FACTOR * settings.overlayBytes());
+        log.keepSpare(FlushTrigger.LOG_FACTOR * settings.overlayBytes());
         log.keepDraft(settings.overlayBytes() / DRAFTS_IN_OVERLAY);
         try {
             return new Engine(disk, tables, log, partitioner, settings, host);
@@ -162,30 +169,32 @@ public final class Engine implements StorageEngine {
     }
 
     @Override
-    public void read(Key key, Consumer<Held> listener) {
+    public void read(Key key, Consumer<RecordLookup> listener) {
         read(key, () -> inline.read(key), listener);
     }
 
     @Override
-    public void readWithHints(Key key, Consumer<Held> listener) {
+    public void readWithHints(Key key, Consumer<RecordLookup> listener) {
         read(key, () -> inline.readWithHints(key), listener);
     }
 
-    private void read(Key key, Supplier<@Nullable Held> read, Consumer<Held> listener) {
+    private void read(
+            Key key, Supplier<@Nullable RecordLookup> read, Consumer<RecordLookup> listener) {
         if (!writer.isStopped()) {
             host.read(
-                    new Host.Lookup<>(
-                            Table.RECORDS, key, read, held -> held.siblings().sizeBytes()),
+                    new EngineRuntime.Lookup<>(
+                            ShardTable.RECORDS, key, read, held -> held.siblings().sizeBytes()),
                     listener);
         }
     }
 
     @Override
-    public void update(List<Step> steps) {
-        if (steps.size() > 1 && steps.stream().map(Step::slot).distinct().count() < steps.size()) {
+    public void update(List<CommitStep> steps) {
+        if (steps.size() > 1
+                && steps.stream().map(CommitStep::slot).distinct().count() < steps.size()) {
             throw new IllegalArgumentException("two steps of a commit change the same: " + steps);
         }
-        for (Step step : steps) {
+        for (CommitStep step : steps) {
             if (step.slot() instanceof Slot.Own(Key key)) {
                 host.expect(key);
             }
@@ -202,8 +211,8 @@ public final class Engine implements StorageEngine {
     }
 
     private void reject(Work work, Cause cause) {
-        List<Applied> rejected = work.ended(new UpdateOutcome.Rejected(cause)).toList();
-        host.post(() -> Applied.tellEnded(rejected));
+        List<AppliedUpdate> rejected = work.ended(new UpdateOutcome.Rejected(cause)).toList();
+        host.post(() -> AppliedUpdate.tellEnded(rejected));
     }
 
     @Override
@@ -212,7 +221,7 @@ public final class Engine implements StorageEngine {
     }
 
     private void discard(Slot.Hint slot, long order) {
-        update(slot, new DiscardDamaged(order), _ -> {});
+        update(slot, new DiscardCorruptHint(order), _ -> {});
     }
 
     @Override
@@ -221,13 +230,13 @@ public final class Engine implements StorageEngine {
     }
 
     @Override
-    public SortedMap<Owed, Long> owed() {
+    public SortedMap<PendingRepair, Long> owed() {
         return groups.ledger().owed();
     }
 
     @Override
-    public void change(OwedChange change, Runnable durable) {
-        Offer _ = queue.offer(new PendingOwed(change, durable));
+    public void change(PendingRepairChange change, Runnable durable) {
+        Offer _ = queue.offer(new QueuedRepairChange(change, durable));
     }
 
     @Override
@@ -239,8 +248,8 @@ public final class Engine implements StorageEngine {
     public void readCells(Key key, CellReader listener) {
         if (!writer.isStopped()) {
             host.read(
-                    new Host.Lookup<>(
-                            Table.CELLS,
+                    new EngineRuntime.Lookup<>(
+                            ShardTable.CELLS,
                             key,
                             () -> inline.readCells(key),
                             cells -> cells.ofKey().sizeBytes()),
@@ -255,17 +264,17 @@ public final class Engine implements StorageEngine {
 
     @Override
     public void tree(TreeQuery query, Consumer<@Nullable TreeView> listener) {
-        TreeUpkeep.check(partitioner, query);
-        ask(new Question.OfTree(query, listener), listener);
+        TreeUpdater.check(partitioner, query);
+        ask(new TreeTask.OfTree(query, listener), listener);
     }
 
     @Override
     public void rehash(Rehash rehash, Consumer<Rehash.@Nullable Step> listener) {
-        TreeUpkeep.check(partitioner, rehash);
-        ask(new Question.OfRehash(rehash, listener), listener);
+        TreeUpdater.check(partitioner, rehash);
+        ask(new TreeTask.OfRehash(rehash, listener), listener);
     }
 
-    private void ask(Question request, Consumer<?> listener) {
+    private void ask(TreeTask request, Consumer<?> listener) {
         if (queue.ask(request) != Offer.TAKEN) {
             host.post(() -> listener.accept(null));
         }
@@ -273,11 +282,11 @@ public final class Engine implements StorageEngine {
 
     @Override
     public StorageStatistics statistics() {
-        Fill fill;
+        TableUsage fill;
         try {
             fill = tables.fill(Reader.BACKGROUND);
         } catch (ClosedStoreException _) {
-            fill = new Fill(0, 0, 0);
+            fill = new TableUsage(0, 0, 0);
         }
         return new StorageStatistics(
                 layers.records(),
@@ -358,11 +367,11 @@ public final class Engine implements StorageEngine {
         return queue;
     }
 
-    Layers layers() {
+    WriteBuffers layers() {
         return layers;
     }
 
-    Drain drain() {
+    Flusher drain() {
         return drain;
     }
 
@@ -370,7 +379,7 @@ public final class Engine implements StorageEngine {
         return tables;
     }
 
-    Dots dots() {
+    DotSequence dots() {
         return dots;
     }
 }

@@ -1,37 +1,37 @@
 package coterie.storage.core;
 
 import coterie.storage.log.CommitLog;
-import coterie.storage.table.Changes;
-import coterie.storage.table.Ledger;
+import coterie.storage.table.RowChanges;
+import coterie.storage.table.SideTableSummary;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Makes a group of applied updates durable with one commit log entry and one sync. It then
- * publishes the group to readers, the Merkle trees and the {@link Ledger} together. Only the writer
- * uses it.
+ * publishes the group to readers, the Merkle trees and the {@link SideTableSummary} together. Only
+ * the writer uses it.
  */
 final class GroupCommit {
 
     private final Tables tables;
     private final CommitLog log;
-    private final Layers layers;
-    private final Drain drain;
-    private final Dots dots;
+    private final WriteBuffers layers;
+    private final Flusher drain;
+    private final DotSequence dots;
     private final ShardTrees trees;
-    private final Host host;
-    private volatile Ledger ledger;
+    private final EngineRuntime host;
+    private volatile SideTableSummary ledger;
     private @Nullable Draft draft;
 
     GroupCommit(
             Tables tables,
             CommitLog log,
-            Layers layers,
-            Drain drain,
-            Dots dots,
+            WriteBuffers layers,
+            Flusher drain,
+            DotSequence dots,
             ShardTrees trees,
-            Host host) {
+            EngineRuntime host) {
         this.tables = tables;
         this.log = log;
         this.layers = layers;
@@ -40,7 +40,7 @@ final class GroupCommit {
         this.trees = trees;
         this.host = host;
         try (ReadView view = tables.writing().renew()) {
-            ledger = Ledger.load(view);
+            ledger = SideTableSummary.load(view);
         }
     }
 
@@ -49,7 +49,7 @@ final class GroupCommit {
 
     /** Drafts an entry of all that is applied and not yet synced, and finds a place for it. */
     void draft() throws IOException {
-        Group group = layers.unsynced();
+        WriteBatch group = layers.unsynced();
         ShardState state = dots.next(false, group.changes());
         Draft drafted = new Draft(state, LogEntry.encode(log.draft(), group, state));
         place();
@@ -82,8 +82,8 @@ final class GroupCommit {
         }
         draft = null;
         long bytes = log.append(writing.state().commits());
-        Group group = layers.unsynced();
-        Changes changes = group.changes();
+        WriteBatch group = layers.unsynced();
+        RowChanges changes = group.changes();
         dots.committed(writing.state());
         layers.seal(writing.entry(), () -> sum(changes));
         trees.committed(group);
@@ -93,7 +93,7 @@ final class GroupCommit {
         return bytes;
     }
 
-    private void sum(@Nullable Changes changes) {
+    private void sum(@Nullable RowChanges changes) {
         if (changes != null) {
             try (ReadView beneath = tables.writing().renew()) {
                 ledger = ledger.after(changes, new LayeredRows(layers.synced(), beneath));
@@ -121,7 +121,7 @@ final class GroupCommit {
     }
 
     /** The side tables summed up, as far as they are synced. From any thread. */
-    Ledger ledger() {
+    SideTableSummary ledger() {
         return ledger;
     }
 }

@@ -5,8 +5,8 @@ import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
 import coterie.storage.Cell;
-import coterie.storage.Held;
 import coterie.storage.HintCount;
+import coterie.storage.RecordLookup;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.table.CellRows;
 import coterie.storage.table.SideReader;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class InlineReader {
 
     private final Tables tables;
-    private final Layers layers;
+    private final WriteBuffers layers;
     private final Partitioner partitioner;
     private final GroupCommit groups;
     private final Applier applier;
@@ -36,7 +36,7 @@ final class InlineReader {
 
     InlineReader(
             Tables tables,
-            Layers layers,
+            WriteBuffers layers,
             Partitioner partitioner,
             GroupCommit groups,
             Applier applier,
@@ -49,14 +49,14 @@ final class InlineReader {
         this.log = log;
     }
 
-    @Nullable Held read(Key key) {
+    @Nullable RecordLookup read(Key key) {
         reads.increment();
         return own(key, layers.visible());
     }
 
-    private @Nullable Held own(Key key, Above above) {
+    private @Nullable RecordLookup own(Key key, OverlayStack above) {
         byte[] recordKey = KeyCodec.recordKey(partitioner.of(key), key);
-        Held applied = above.get(recordKey);
+        RecordLookup applied = above.get(recordKey);
         if (applied != null) {
             return applied;
         }
@@ -75,17 +75,17 @@ final class InlineReader {
     }
 
     /** The record with all hints under its key; as cheap as a read where the shard has none. */
-    @Nullable Held readWithHints(Key key) {
+    @Nullable RecordLookup readWithHints(Key key) {
         reads.increment();
         return layers.together(() -> {
-            Above above = layers.visible();
+            OverlayStack above = layers.visible();
             SortedSet<NodeId> targets = targets(above);
             return targets.isEmpty() ? own(key, above) : ownWithHints(key, above, targets);
         });
     }
 
     /** Whoever may have hints; the ledger tells of those that are synced. */
-    private SortedSet<NodeId> targets(Above above) {
+    private SortedSet<NodeId> targets(OverlayStack above) {
         SortedSet<NodeId> targets = Collections.emptySortedSet();
         SortedMap<NodeId, HintCount> hints = groups.ledger().hints();
         if (!hints.isEmpty()) {
@@ -100,11 +100,12 @@ final class InlineReader {
         return targets;
     }
 
-    private @Nullable Held ownWithHints(Key key, Above above, SortedSet<NodeId> targets) {
+    private @Nullable RecordLookup ownWithHints(
+            Key key, OverlayStack above, SortedSet<NodeId> targets) {
         byte[] recordKey = KeyCodec.recordKey(partitioner.of(key), key);
         return inView(view -> {
-            Held applied = above.get(recordKey);
-            Held own = applied != null ? applied : view.record(recordKey);
+            RecordLookup applied = above.get(recordKey);
+            RecordLookup own = applied != null ? applied : view.record(recordKey);
             return withHints(own, key, new LayeredRows(above, view), targets);
         });
     }
@@ -117,7 +118,7 @@ final class InlineReader {
         reads.increment();
         PartitionId partition = partitioner.of(key);
         return layers.together(() -> {
-            Above above = layers.synced();
+            OverlayStack above = layers.synced();
             return inView(view -> {
                 LayeredRows rows = new LayeredRows(above, view);
                 return new CellsOfKey(
@@ -126,7 +127,8 @@ final class InlineReader {
         });
     }
 
-    private Held withHints(Held own, Key key, LayeredRows rows, SortedSet<NodeId> targets) {
+    private RecordLookup withHints(
+            RecordLookup own, Key key, LayeredRows rows, SortedSet<NodeId> targets) {
         try {
             return SideReader.withHints(own, key, rows, targets);
         } catch (DivergedException e) {

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * An immutable index of the rows of a {@link Pack}, sorted by key and without duplicates.
+ * An immutable index of the rows of a {@link RowArena}, sorted by key and without duplicates.
  *
  * <p>It consists of two sorted runs. New rows go into the short run, so that a scan after every
  * write does not copy the long run each time.
@@ -18,16 +18,16 @@ final class KeyOrder {
 
     private static final long[] NO_ROWS = {};
 
-    private final Pack pack;
+    private final RowArena pack;
     private final long[] settled;
     private final long[] recent;
 
     /** Of no rows. */
-    KeyOrder(Pack pack) {
+    KeyOrder(RowArena pack) {
         this(pack, NO_ROWS, NO_ROWS);
     }
 
-    private KeyOrder(Pack pack, long[] settled, long[] recent) {
+    private KeyOrder(RowArena pack, long[] settled, long[] recent) {
         this.pack = pack;
         this.settled = settled;
         this.recent = recent;

@@ -3,33 +3,34 @@ package coterie.storage.core;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.table.Row;
 import coterie.storage.table.Rows;
-import coterie.storage.table.Table;
+import coterie.storage.table.ShardTable;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** A merged view of the LMDB tables and the overlays above them. */
 final class LayeredRows implements Rows {
 
-    private final Above above;
+    private final OverlayStack above;
     private final ReadView beneath;
 
     /**
      * @param above taken before the view was
      */
-    LayeredRows(Above above, ReadView beneath) {
+    LayeredRows(OverlayStack above, ReadView beneath) {
         this.above = above;
         this.beneath = beneath;
     }
 
     @Override
-    public @Nullable ByteBuffer get(Table table, byte[] key) {
+    public @Nullable ByteBuffer get(ShardTable table, byte[] key) {
         Row row = above.row(table, key);
         return row == null ? beneath.get(table, key) : row.buffer();
     }
 
     @Override
-    public void walk(Table table, byte[] from, Visitor visitor) {
-        try (Walk walk = new Walk(above, beneath, table, Walk.ANY_PREFIX, from)) {
+    public void walk(ShardTable table, byte[] from, Visitor visitor) {
+        try (MergingCursor walk =
+                new MergingCursor(above, beneath, table, MergingCursor.ANY_PREFIX, from)) {
             while (walk.next()) {
                 ByteBuffer value = walk.value();
                 if (value != null && !visitor.visit(ByteBuffer.wrap(walk.key()), value)) {
@@ -40,7 +41,7 @@ final class LayeredRows implements Rows {
     }
 
     @Override
-    public void damaged(Table table, MalformedException cause) {
+    public void damaged(ShardTable table, MalformedException cause) {
         beneath.damaged(table, cause);
     }
 }

@@ -5,7 +5,7 @@ import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
 import coterie.storage.codec.RecordCodec;
-import coterie.storage.table.Table;
+import coterie.storage.table.ShardTable;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -38,7 +38,7 @@ final class LogEntry {
          *
          * @param value a part of the entry's bytes, or null where it is removed
          */
-        void row(Table table, byte[] key, @Nullable ByteBuffer value);
+        void row(ShardTable table, byte[] key, @Nullable ByteBuffer value);
     }
 
     /**
@@ -46,40 +46,40 @@ final class LogEntry {
      *
      * <p>The listing index comes first, so that a listing shows whatever a point read has found.
      */
-    static ByteBuffer encode(Output out, Group group, ShardState state) {
+    static ByteBuffer encode(Output out, WriteBatch group, ShardState state) {
         int start = out.size();
         out.u8(FORMAT);
         byte[] bytes = state.encode();
         out.u16(bytes.length);
         out.bytes(bytes);
-        rows(out, group, Table.LISTING);
-        for (Group.Entry entry : group.entries()) {
+        rows(out, group, ShardTable.LISTING);
+        for (WriteBatch.Entry entry : group.entries()) {
             StoredRecord record = entry.record();
             if (record == null) {
-                row(out, Table.RECORDS, entry.recordKey(), null);
+                row(out, ShardTable.RECORDS, entry.recordKey(), null);
             } else {
-                key(out, Table.RECORDS, entry.recordKey());
+                key(out, ShardTable.RECORDS, entry.recordKey());
                 int lengthAt = out.size();
                 out.u32(0);
                 RecordCodec.encode(out, record);
                 out.setU32(lengthAt, out.size() - lengthAt - Integer.BYTES);
             }
         }
-        Table.BESIDE.forEach(table -> rows(out, group, table));
+        ShardTable.BESIDE.forEach(table -> rows(out, group, table));
         return ByteBuffer.wrap(out.array(), start, out.size() - start);
     }
 
-    private static void rows(Output out, Group group, Table table) {
+    private static void rows(Output out, WriteBatch group, ShardTable table) {
         group.rows(table).forEach((key, row) -> row(out, table, key, row.value()));
     }
 
-    private static void key(Output out, Table table, byte[] key) {
+    private static void key(Output out, ShardTable table, byte[] key) {
         out.u8(table.number());
         out.u16(key.length);
         out.bytes(key);
     }
 
-    private static void row(Output out, Table table, byte[] key, byte @Nullable [] value) {
+    private static void row(Output out, ShardTable table, byte[] key, byte @Nullable [] value) {
         key(out, table, key);
         out.u32(value == null ? REMOVED : value.length);
         if (value != null) {
@@ -101,7 +101,7 @@ final class LogEntry {
         }
         ShardState state = ShardState.decode(ByteBuffer.wrap(in.bytes(in.u16())));
         while (in.remaining() > 0) {
-            Table table = Table.logged(in.u8());
+            ShardTable table = ShardTable.logged(in.u8());
             byte[] key = in.bytes(in.u16());
             int length = in.u32();
             visitor.row(table, key, length == REMOVED ? null : in.slice(length));

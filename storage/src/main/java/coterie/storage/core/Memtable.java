@@ -1,13 +1,13 @@
 package coterie.storage.core;
 
 import coterie.ring.NodeId;
-import coterie.storage.Held;
+import coterie.storage.RecordLookup;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.core.SortedTables.Transaction;
 import coterie.storage.table.Row;
-import coterie.storage.table.Table;
+import coterie.storage.table.ShardTable;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -27,8 +27,8 @@ final class Memtable implements Overlay {
     /** What a record adds to the pages that are written, beyond what it takes in memory. */
     private static final long PAGE_SHARE_BYTES = 448;
 
-    private final Pack pack = new Pack();
-    private final PackedRows[] tables = new PackedRows[Table.values().length];
+    private final RowArena pack = new RowArena();
+    private final PackedRows[] tables = new PackedRows[ShardTable.values().length];
     private volatile boolean isEmpty = true;
     private long overwrittenBytes;
 
@@ -36,7 +36,7 @@ final class Memtable implements Overlay {
         Arrays.setAll(tables, _ -> new PackedRows(pack, hash));
     }
 
-    private PackedRows rows(Table table) {
+    private PackedRows rows(ShardTable table) {
         return tables[table.number()];
     }
 
@@ -55,32 +55,34 @@ final class Memtable implements Overlay {
      *
      * @param value null where it is removed
      */
-    void put(Table table, byte[] key, @Nullable ByteBuffer value) {
+    void put(ShardTable table, byte[] key, @Nullable ByteBuffer value) {
         if (rows(table).put(key, value) && value != null) {
             overwrittenBytes += value.remaining();
         }
     }
 
     @Override
-    public @Nullable Held record(byte[] recordKey) {
-        return rows(Table.RECORDS).get(recordKey, Memtable::held);
+    public @Nullable RecordLookup record(byte[] recordKey) {
+        return rows(ShardTable.RECORDS).get(recordKey, Memtable::held);
     }
 
-    private static Held held(@Nullable ByteBuffer value) {
+    private static RecordLookup held(@Nullable ByteBuffer value) {
         try {
-            return value == null ? Held.Missing.MISSING : new Held.Found(RecordCodec.decode(value));
+            return value == null
+                    ? RecordLookup.Missing.MISSING
+                    : new RecordLookup.Found(RecordCodec.decode(value));
         } catch (MalformedException impossible) {
             throw new IllegalStateException(impossible);
         }
     }
 
     @Override
-    public @Nullable Row row(Table table, byte[] key) {
+    public @Nullable Row row(ShardTable table, byte[] key) {
         return rows(table).get(key, Row::copyOf);
     }
 
     @Override
-    public List<Iterator<byte[]>> keys(Table table, byte[] from) {
+    public List<Iterator<byte[]>> keys(ShardTable table, byte[] from) {
         return rows(table).size() == 0 ? List.of() : rows(table).order().keys(from);
     }
 
@@ -106,26 +108,26 @@ final class Memtable implements Overlay {
     final class Batch {
 
         @SuppressWarnings("ArrayRecordComponent") // compared by nobody
-        private record Run(Table table, long[] rows) {}
+        private record Run(ShardTable table, long[] rows) {}
 
         private final List<Run> runs = new ArrayList<>();
 
         private Batch() {
-            add(Table.LISTING, isRemoved -> !isRemoved);
-            add(Table.RECORDS);
-            add(Table.CELLS);
-            add(Table.CELL_LISTING);
-            add(Table.OWED);
-            add(Table.HINT_ORDER, isRemoved -> !isRemoved);
-            add(Table.HINTS);
-            add(Table.HINT_ORDER, isRemoved -> isRemoved);
+            add(ShardTable.LISTING, isRemoved -> !isRemoved);
+            add(ShardTable.RECORDS);
+            add(ShardTable.CELLS);
+            add(ShardTable.CELL_LISTING);
+            add(ShardTable.OWED);
+            add(ShardTable.HINT_ORDER, isRemoved -> !isRemoved);
+            add(ShardTable.HINTS);
+            add(ShardTable.HINT_ORDER, isRemoved -> isRemoved);
         }
 
-        private void add(Table table) {
+        private void add(ShardTable table) {
             runs.add(new Run(table, rows(table).order().rows()));
         }
 
-        private void add(Table table, Predicate<Boolean> chosen) {
+        private void add(ShardTable table, Predicate<Boolean> chosen) {
             long[] rows =
                     Arrays.stream(rows(table).order().rows())
                             .filter(row -> chosen.test(pack.value(newest(table, row)) == null))
@@ -133,7 +135,7 @@ final class Memtable implements Overlay {
             runs.add(new Run(table, rows));
         }
 
-        private long newest(Table table, long row) {
+        private long newest(ShardTable table, long row) {
             return rows(table).find(pack.key(row));
         }
 
@@ -151,7 +153,7 @@ final class Memtable implements Overlay {
                         return before + i;
                     }
                     ByteBuffer value = pack.value(newest(run.table(), run.rows()[i]));
-                    bytes += Drain.PAGE_BYTES + (value == null ? 0 : value.remaining());
+                    bytes += Flusher.PAGE_BYTES + (value == null ? 0 : value.remaining());
                 }
                 before += run.rows().length;
             }
@@ -165,7 +167,7 @@ final class Memtable implements Overlay {
                 int end = Math.min(to - before, run.rows().length);
                 for (int i = Math.max(from - before, 0); i < end; i++) {
                     byte[] key = pack.key(run.rows()[i]);
-                    if (run.table() == Table.RECORDS) {
+                    if (run.table() == ShardTable.RECORDS) {
                         storeWithRecord(key, transaction);
                     }
                     store(run.table(), key, transaction);
@@ -175,15 +177,15 @@ final class Memtable implements Overlay {
         }
 
         private void storeWithRecord(byte[] recordKey, Transaction transaction) {
-            store(Table.TOMBSTONES, recordKey, transaction);
-            if (pack.value(rows(Table.RECORDS).find(recordKey)) == null) {
-                transaction.remove(Table.LISTING, KeyCodec.listingKeyOf(recordKey));
+            store(ShardTable.TOMBSTONES, recordKey, transaction);
+            if (pack.value(rows(ShardTable.RECORDS).find(recordKey)) == null) {
+                transaction.remove(ShardTable.LISTING, KeyCodec.listingKeyOf(recordKey));
             }
         }
 
-        private void store(Table table, byte[] key, Transaction transaction) {
+        private void store(ShardTable table, byte[] key, Transaction transaction) {
             long row = rows(table).find(key);
-            if (row == Pack.NONE) {
+            if (row == RowArena.NONE) {
                 return;
             }
             ByteBuffer value = pack.value(row);
@@ -208,7 +210,9 @@ final class Memtable implements Overlay {
 
     /** How many records, cells and hints there are: the rows that may each take a page. */
     int scatteredRows() {
-        return rows(Table.RECORDS).size() + rows(Table.CELLS).size() + rows(Table.HINTS).size();
+        return rows(ShardTable.RECORDS).size()
+                + rows(ShardTable.CELLS).size()
+                + rows(ShardTable.HINTS).size();
     }
 
     /** About what it takes in memory. Asked by the writer only. */
@@ -227,6 +231,6 @@ final class Memtable implements Overlay {
 
     /** About what it takes on disk. */
     long diskBytes() {
-        return writtenBytes() + PAGE_SHARE_BYTES * rows(Table.RECORDS).size();
+        return writtenBytes() + PAGE_SHARE_BYTES * rows(ShardTable.RECORDS).size();
     }
 }

@@ -1,9 +1,9 @@
 package coterie.storage.core;
 
 import coterie.ring.NodeId;
-import coterie.storage.Held;
+import coterie.storage.RecordLookup;
 import coterie.storage.table.Row;
-import coterie.storage.table.Table;
+import coterie.storage.table.ShardTable;
 import java.util.Iterator;
 import java.util.List;
 import java.util.SortedSet;
@@ -11,22 +11,22 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An in-memory layer of rows that LMDB does not contain yet. It shadows LMDB or another overlay
- * (see {@link Layers}).
+ * (see {@link WriteBuffers}).
  *
  * <p>Only the writer adds and replaces rows, concurrently with readers, and it never removes one.
  * Once the rows are committed, a new overlay replaces this one. A reader that takes this overlay
  * and then an LMDB snapshot therefore misses nothing, whichever commit happens in between.
  */
-sealed interface Overlay permits Group, Memtable {
+sealed interface Overlay permits WriteBatch, Memtable {
 
     /** The record under a key, or null if what lies beneath has the last word. */
-    @Nullable Held record(byte[] recordKey);
+    @Nullable RecordLookup record(byte[] recordKey);
 
     /** The row under a key, or null if what lies beneath has the last word. */
-    @Nullable Row row(Table table, byte[] key);
+    @Nullable Row row(ShardTable table, byte[] key);
 
     /** The keys of a table's rows from one on, removed ones too, in runs that are each sorted. */
-    List<Iterator<byte[]>> keys(Table table, byte[] from);
+    List<Iterator<byte[]>> keys(ShardTable table, byte[] from);
 
     /** Those for whom it may have hints that the ledger does not count yet. */
     SortedSet<NodeId> uncountedTargets();

@@ -7,8 +7,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A map from keys to the rows of one table in a {@link Pack}. One thread writes, and any thread may
- * read. It allocates no object per row, because the garbage collector would visit hundreds of
+ * A map from keys to the rows of one table in a {@link RowArena}. One thread writes, and any thread
+ * may read. It allocates no object per row, because the garbage collector would visit hundreds of
  * thousands in each cycle, and requests would queue meanwhile.
  *
  * <p>Point reads use a hash table with linear probing. Only scans need the key order, and they are
@@ -21,7 +21,7 @@ final class PackedRows {
 
     private static final int FIRST_SLOTS = 16;
 
-    private final Pack pack;
+    private final RowArena pack;
     private final KeyedHash hash;
     private final StampedLock lock = new StampedLock();
 
@@ -36,7 +36,7 @@ final class PackedRows {
     private volatile int size;
     private volatile KeyOrder order;
 
-    PackedRows(Pack pack, KeyedHash hash) {
+    PackedRows(RowArena pack, KeyedHash hash) {
         this.pack = pack;
         this.hash = hash;
         this.order = new KeyOrder(pack);
@@ -53,7 +53,7 @@ final class PackedRows {
         int hashed = hash.of(key);
         int slot = slotOf(key, hashed);
         long before = slots[slot];
-        boolean fits = before != Pack.NONE && pack.fits(before, value);
+        boolean fits = before != RowArena.NONE && pack.fits(before, value);
         long row = fits ? before : pack.add(key, value);
         long stamp = lock.writeLock();
         try {
@@ -62,7 +62,7 @@ final class PackedRows {
             }
             slots[slot] = row;
             hashes[slot] = hashed;
-            if (before == Pack.NONE) {
+            if (before == RowArena.NONE) {
                 arrive(row);
             }
         } finally {
@@ -71,7 +71,7 @@ final class PackedRows {
         return fits;
     }
 
-    /** A key's newest row, or {@link Pack#NONE}. Only where nothing is put meanwhile. */
+    /** A key's newest row, or {@link RowArena#NONE}. Only where nothing is put meanwhile. */
     long find(byte[] key) {
         return slots[slotOf(key, hash.of(key))];
     }
@@ -80,7 +80,7 @@ final class PackedRows {
     private int slotOf(byte[] key, int hashed) {
         int mask = slots.length - 1;
         int slot = hashed & mask;
-        while (slots[slot] != Pack.NONE
+        while (slots[slot] != RowArena.NONE
                 && (hashes[slot] != hashed || pack.compare(slots[slot], key) != 0)) {
             slot = (slot + 1) & mask;
         }
@@ -101,9 +101,9 @@ final class PackedRows {
         int[] theirHashes = new int[larger.length];
         int mask = larger.length - 1;
         for (int i = 0; i < slots.length; i++) {
-            if (slots[i] != Pack.NONE) {
+            if (slots[i] != RowArena.NONE) {
                 int slot = hashes[i] & mask;
-                while (larger[slot] != Pack.NONE) {
+                while (larger[slot] != RowArena.NONE) {
                     slot = (slot + 1) & mask;
                 }
                 larger[slot] = slots[i];
@@ -129,7 +129,7 @@ final class PackedRows {
         long stamp = lock.readLock();
         try {
             long row = slots[slotOf(key, hashed)];
-            return row == Pack.NONE ? null : reading.apply(pack.value(row));
+            return row == RowArena.NONE ? null : reading.apply(pack.value(row));
         } finally {
             lock.unlockRead(stamp);
         }

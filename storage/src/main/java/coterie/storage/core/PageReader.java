@@ -6,12 +6,12 @@ import coterie.ring.PartitionId;
 import coterie.storage.Cell;
 import coterie.storage.CellListing;
 import coterie.storage.CellScan;
-import coterie.storage.Held;
-import coterie.storage.HeldHint;
 import coterie.storage.Hint;
+import coterie.storage.HintLookup;
 import coterie.storage.HintScan;
 import coterie.storage.Listing;
 import coterie.storage.Page;
+import coterie.storage.RecordLookup;
 import coterie.storage.Scan;
 import coterie.storage.Slot;
 import coterie.storage.TableScan;
@@ -22,8 +22,8 @@ import coterie.storage.codec.MalformedException;
 import coterie.storage.table.CellRows;
 import coterie.storage.table.RowKeys;
 import coterie.storage.table.Rows;
+import coterie.storage.table.ShardTable;
 import coterie.storage.table.SideReader;
-import coterie.storage.table.Table;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -44,14 +44,14 @@ final class PageReader {
 
     private static final long MAX_LISTED_BYTES = 1_000 * MIN_LISTED_BYTES;
 
-    private final Above above;
+    private final OverlayStack above;
     private final ReadView view;
     private final Rows rows;
 
     /**
      * @param above taken before the view was opened
      */
-    PageReader(Above above, ReadView view) {
+    PageReader(OverlayStack above, ReadView view) {
         this.above = above;
         this.view = view;
         this.rows = new LayeredRows(above, view);
@@ -64,14 +64,15 @@ final class PageReader {
      * @param isBeforeEnd false from the first key after the range
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    private record Range(Table table, byte[] prefix, byte[] from, Predicate<byte[]> isBeforeEnd) {
+    private record Range(
+            ShardTable table, byte[] prefix, byte[] from, Predicate<byte[]> isBeforeEnd) {
 
-        static Range after(Table table, byte[] prefix, byte @Nullable [] after) {
+        static Range after(ShardTable table, byte[] prefix, byte @Nullable [] after) {
             boolean resumes = after != null && Arrays.compareUnsigned(after, prefix) >= 0;
             return new Range(
                     table,
                     prefix,
-                    resumes && after != null ? Walk.behind(after) : prefix,
+                    resumes && after != null ? MergingCursor.behind(after) : prefix,
                     _ -> true);
         }
     }
@@ -88,7 +89,8 @@ final class PageReader {
         List<E> entries = new ArrayList<>();
         long bytes = 0;
         C last = null;
-        try (Walk walk = new Walk(above, view, range.table(), range.prefix(), range.from())) {
+        try (MergingCursor walk =
+                new MergingCursor(above, view, range.table(), range.prefix(), range.from())) {
             while (walk.next() && range.isBeforeEnd().test(walk.key())) {
                 ByteBuffer value = walk.value();
                 if (value == null) {
@@ -134,7 +136,7 @@ final class PageReader {
                                 .put(prefix)
                                 .putLong(hashes.first())
                                 .array()
-                        : Walk.behind(KeyCodec.recordKey(scan.partition(), scan.after()));
+                        : MergingCursor.behind(KeyCodec.recordKey(scan.partition(), scan.after()));
         // A truncated key is reported when it is decoded.
         Predicate<byte[]> isBeforeEnd =
                 row ->
@@ -143,7 +145,7 @@ final class PageReader {
                                                 ByteBuffer.wrap(row).getLong(prefix.length),
                                                 hashes.last())
                                         <= 0;
-        Range range = new Range(Table.RECORDS, prefix, from, isBeforeEnd);
+        Range range = new Range(ShardTable.RECORDS, prefix, from, isBeforeEnd);
         return walk(
                 range,
                 scan.maxRecords(),
@@ -156,7 +158,7 @@ final class PageReader {
     }
 
     private Page<byte[], byte[]> keys(Listing listing) {
-        Range range = range(Table.LISTING, listing);
+        Range range = range(ShardTable.LISTING, listing);
         return walk(
                 range,
                 listing.limit(),
@@ -164,10 +166,10 @@ final class PageReader {
                 (row, _) -> {
                     Key key = listedKey(listing, range, row);
                     byte[] recordKey = KeyCodec.recordKey(listing.partition(), key);
-                    Held applied = above.get(recordKey);
-                    Held held = applied != null ? applied : view.record(recordKey);
+                    RecordLookup applied = above.get(recordKey);
+                    RecordLookup held = applied != null ? applied : view.record(recordKey);
                     boolean isLive =
-                            held instanceof Held.Damaged || listing.isLive(held.siblings());
+                            held instanceof RecordLookup.Damaged || listing.isLive(held.siblings());
                     long bytes = Math.max(MIN_LISTED_BYTES, held.siblings().sizeBytes());
                     return new Decoded<>(isLive ? key.bytes() : null, key.bytes(), bytes);
                 });
@@ -175,7 +177,7 @@ final class PageReader {
 
     private CellListing.Result listedCells(CellListing listing) {
         Listing keys = listing.keys();
-        Range range = range(Table.CELL_LISTING, keys);
+        Range range = range(ShardTable.CELL_LISTING, keys);
         Cell own = CellRows.own(rows, keys.partition());
         Decoder<CellScan.Entry, Key> decoder =
                 (row, _) -> {
@@ -189,7 +191,7 @@ final class PageReader {
         return new CellListing.Result(own, walk(range, keys.limit(), listing.maxBytes(), decoder));
     }
 
-    private static Range range(Table table, Listing listing) {
+    private static Range range(ShardTable table, Listing listing) {
         byte[] after = listing.after();
         return Range.after(
                 table,
@@ -205,7 +207,7 @@ final class PageReader {
     }
 
     private Page<CellScan.Entry, Key> cells(CellScan scan) {
-        Range range = range(Table.CELLS, scan.partition(), scan.after());
+        Range range = range(ShardTable.CELLS, scan.partition(), scan.after());
         return walk(
                 range,
                 scan.maxCells(),
@@ -219,7 +221,7 @@ final class PageReader {
     }
 
     private Page<TombstoneScan.Entry, Key> tombstones(TombstoneScan scan) {
-        Range range = range(Table.TOMBSTONES, scan.partition(), scan.after());
+        Range range = range(ShardTable.TOMBSTONES, scan.partition(), scan.after());
         return walk(
                 range,
                 scan.maxRecords(),
@@ -231,7 +233,7 @@ final class PageReader {
     }
 
     /** Skips the row whose key is the bare prefix: the partition's own cell. */
-    private static Range range(Table table, PartitionId partition, @Nullable Key after) {
+    private static Range range(ShardTable table, PartitionId partition, @Nullable Key after) {
         byte[] prefix = RowKeys.partition(partition);
         return Range.after(
                 table, prefix, after == null ? prefix : KeyCodec.recordKey(partition, after));
@@ -241,7 +243,7 @@ final class PageReader {
         SortedSet<Long> corrupt = new TreeSet<>();
         Range range =
                 Range.after(
-                        Table.HINT_ORDER,
+                        ShardTable.HINT_ORDER,
                         RowKeys.target(scan.target()),
                         RowKeys.hintOrder(scan.target(), scan.afterOrder()));
         Decoder<HintScan.Entry, Long> decoder =
@@ -251,7 +253,7 @@ final class PageReader {
                     HintCodec.Row index = HintCodec.decodeRow(value);
                     corrupt.remove(order);
                     Slot.Hint slot = new Slot.Hint(scan.target(), index.key());
-                    if (SideReader.hint(rows, slot) instanceof HeldHint.Found(Hint hint)
+                    if (SideReader.hint(rows, slot) instanceof HintLookup.Found(Hint hint)
                             && hint.order() == order) {
                         return new Decoded<>(
                                 new HintScan.Entry(index.key(), hint), order, index.weightBytes());

@@ -1,12 +1,12 @@
 package coterie.storage.core;
 
 import coterie.ring.Key;
-import coterie.storage.Held;
+import coterie.storage.RecordLookup;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.table.Rows;
-import coterie.storage.table.Table;
+import coterie.storage.table.ShardTable;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -40,19 +40,19 @@ final class ReadView implements AutoCloseable, Rows {
     }
 
     /** What the tables hold under a record's key. */
-    Held record(byte[] recordKey) {
-        ByteBuffer stored = view.get(Table.RECORDS, recordKey);
-        return stored == null ? Held.Missing.MISSING : decode(recordKey, stored);
+    RecordLookup record(byte[] recordKey) {
+        ByteBuffer stored = view.get(ShardTable.RECORDS, recordKey);
+        return stored == null ? RecordLookup.Missing.MISSING : decode(recordKey, stored);
     }
 
     /** The record in these bytes, which are good until the view ends. */
-    Held decode(byte[] recordKey, ByteBuffer stored) {
+    RecordLookup decode(byte[] recordKey, ByteBuffer stored) {
         try {
-            return new Held.Found(RecordCodec.decode(stored));
+            return new RecordLookup.Found(RecordCodec.decode(stored));
         } catch (MalformedException _) {
             tables.damaged().increment();
             tables.reports().met(recordKey);
-            return Held.Damaged.DAMAGED;
+            return RecordLookup.Damaged.DAMAGED;
         }
     }
 
@@ -62,17 +62,17 @@ final class ReadView implements AutoCloseable, Rows {
     }
 
     /** A cursor over a table in this view; to be closed before the view is. */
-    SortedTables.Cursor cursor(Table table) {
+    SortedTables.Cursor cursor(ShardTable table) {
         return view.cursor(table);
     }
 
     @Override
-    public @Nullable ByteBuffer get(Table table, byte[] key) {
+    public @Nullable ByteBuffer get(ShardTable table, byte[] key) {
         return view.get(table, key);
     }
 
     @Override
-    public void walk(Table table, byte[] from, Visitor visitor) {
+    public void walk(ShardTable table, byte[] from, Visitor visitor) {
         try (SortedTables.Cursor cursor = view.cursor(table)) {
             boolean found = cursor.seek(from);
             while (found && visitor.visit(cursor.key(), cursor.value())) {
@@ -82,7 +82,7 @@ final class ReadView implements AutoCloseable, Rows {
     }
 
     @Override
-    public void damaged(Table table, MalformedException cause) {
+    public void damaged(ShardTable table, MalformedException cause) {
         tables.damaged(table, cause);
     }
 }

@@ -2,7 +2,7 @@ package coterie.storage.core;
 
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.MalformedException;
-import coterie.storage.table.Table;
+import coterie.storage.table.ShardTable;
 import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -33,13 +33,13 @@ public final class ShardCopy {
         void commit(Consumer<SortedTables.Transaction> changes) throws IOException;
     }
 
-    private record Row(Table table, ByteBuffer key, ByteBuffer value) {}
+    private record Row(ShardTable table, ByteBuffer key, ByteBuffer value) {}
 
     /** Writes all that an open view shows. */
     public static void write(SortedTables.View view, OutputStream stream) throws IOException {
         DataOutputStream out = new DataOutputStream(new BufferedOutputStream(stream));
         byte[] piece = new byte[8_192];
-        for (Table table : Table.values()) {
+        for (ShardTable table : ShardTable.values()) {
             try (SortedTables.Cursor cursor = view.cursor(table)) {
                 for (boolean found = cursor.seek(new byte[1]); found; found = cursor.next()) {
                     ByteBuffer key = cursor.key();
@@ -73,27 +73,31 @@ public final class ShardCopy {
      */
     public static void read(InputStream stream, Target into, boolean isAlone) throws IOException {
         CopiedRows in = new CopiedRows(stream);
-        Set<Table> leftOut =
+        Set<ShardTable> leftOut =
                 isAlone
-                        ? EnumSet.of(Table.HINTS, Table.HINT_ORDER, Table.CELLS, Table.CELL_LISTING)
-                        : EnumSet.noneOf(Table.class);
+                        ? EnumSet.of(
+                                ShardTable.HINTS,
+                                ShardTable.HINT_ORDER,
+                                ShardTable.CELLS,
+                                ShardTable.CELL_LISTING)
+                        : EnumSet.noneOf(ShardTable.class);
         List<Row> rows = new ArrayList<>();
         long bytes = 0;
         try {
             while (in.next()) {
-                Table table = in.table();
+                ShardTable table = in.table();
                 if (!leftOut.contains(table)) {
                     byte[] value = in.value();
                     rows.add(
                             new Row(
                                     table,
                                     ByteBuffer.wrap(in.key()),
-                                    table == Table.SHARD
+                                    table == ShardTable.SHARD
                                             ? restored(ByteBuffer.wrap(value))
                                             : ByteBuffer.wrap(value)));
                     bytes += KeyCodec.MAX_BYTES + value.length;
                 }
-                if (bytes >= Recovery.MAX_BATCH_BYTES) {
+                if (bytes >= CommitLogReplay.MAX_BATCH_BYTES) {
                     commit(rows, into);
                     bytes = 0;
                 }
@@ -109,7 +113,7 @@ public final class ShardCopy {
         CopiedRows in = new CopiedRows(stream);
         try {
             while (in.next()) {
-                if (in.table() == Table.SHARD) {
+                if (in.table() == ShardTable.SHARD) {
                     var _ = restored(ByteBuffer.wrap(in.value()));
                 }
             }

@@ -11,7 +11,7 @@ import coterie.storage.codec.Output;
 import coterie.storage.codec.TreeCodec;
 import coterie.storage.codec.TreeCodec.Dated;
 import coterie.storage.core.SortedTables.Reader;
-import coterie.storage.core.UpdateQueue.Question;
+import coterie.storage.core.UpdateQueue.TreeTask;
 import coterie.storage.merkle.Rehash;
 import coterie.storage.merkle.TreeView;
 import java.nio.ByteBuffer;
@@ -31,10 +31,11 @@ final class ShardTrees {
 
     private final Tables tables;
     private final Partitioner partitioner;
-    private final Host host;
-    private final TreeUpkeep upkeep;
+    private final EngineRuntime host;
+    private final TreeUpdater upkeep;
 
-    private ShardTrees(Tables tables, Partitioner partitioner, TreeUpkeep upkeep, Host host) {
+    private ShardTrees(
+            Tables tables, Partitioner partitioner, TreeUpdater upkeep, EngineRuntime host) {
         this.tables = tables;
         this.partitioner = partitioner;
         this.upkeep = upkeep;
@@ -47,9 +48,10 @@ final class ShardTrees {
      *
      * @param found the state that the start found
      */
-    static ShardTrees load(Tables tables, Partitioner partitioner, ShardState found, Host host) {
+    static ShardTrees load(
+            Tables tables, Partitioner partitioner, ShardState found, EngineRuntime host) {
         boolean empty = tables.fill(Reader.WRITER).records() == 0;
-        TreeUpkeep upkeep = new TreeUpkeep(partitioner, empty);
+        TreeUpdater upkeep = new TreeUpdater(partitioner, empty);
         ShardTrees trees = new ShardTrees(tables, partitioner, upkeep, host);
         if (found.clean()) {
             tables.readTrees().forEach((key, row) -> trees.load(key, row, found.commits()));
@@ -73,10 +75,10 @@ final class ShardTrees {
     }
 
     /** The group is synced. */
-    void committed(Group group) {
+    void committed(WriteBatch group) {
         tables.reports().drain(upkeep);
-        for (Group.Entry entry : group.entries()) {
-            Group.Before before = entry.before();
+        for (WriteBatch.Entry entry : group.entries()) {
+            WriteBatch.Before before = entry.before();
             upkeep.changed(entry.key(), before.counted(), before.damaged(), entry.record());
         }
     }
@@ -88,18 +90,18 @@ final class ShardTrees {
      * @param commit the number of the last commit
      * @param synced what lies over the tables of that and the commits before it
      */
-    void answer(UpdateQueue queue, long commit, Above synced) {
+    void answer(UpdateQueue queue, long commit, OverlayStack synced) {
         boolean proceed = true;
         for (int left = MAX_ANSWERS; proceed && left > 0; left--) {
-            Question request = queue.request();
+            TreeTask request = queue.request();
             tables.reports().drain(upkeep);
             switch (request) {
                 case null -> proceed = false;
-                case Question.OfTree(var query, var listener) -> {
+                case TreeTask.OfTree(var query, var listener) -> {
                     TreeView view = upkeep.view(query, commit);
                     host.post(() -> listener.accept(view));
                 }
-                case Question.OfRehash(var rehash, var listener) -> {
+                case TreeTask.OfRehash(var rehash, var listener) -> {
                     Rehash.Step step = upkeep.rehash(rehash, scan -> read(scan, synced));
                     host.post(() -> listener.accept(step));
                     proceed = false;
@@ -110,7 +112,7 @@ final class ShardTrees {
 
     /** Nobody is left to answer: whoever waits is told so. */
     void reject(UpdateQueue queue) {
-        for (Question left = queue.request(); left != null; left = queue.request()) {
+        for (TreeTask left = queue.request(); left != null; left = queue.request()) {
             Consumer<?> listener = left.listener();
             host.post(() -> listener.accept(null));
         }
@@ -134,7 +136,7 @@ final class ShardTrees {
         return rows;
     }
 
-    private Page<Scan.Entry, Key> read(Scan scan, Above synced) {
+    private Page<Scan.Entry, Key> read(Scan scan, OverlayStack synced) {
         try (ReadView view = tables.writing().renew()) {
             return new PageReader(synced, view).records(scan);
         }

@@ -1,6 +1,6 @@
 package coterie.storage.core;
 
-import coterie.storage.table.Table;
+import coterie.storage.table.ShardTable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
@@ -35,10 +35,10 @@ public interface SortedTables extends AutoCloseable {
         void close();
 
         /** The value under a key, good until the next request, or null. */
-        @Nullable ByteBuffer get(Table table, byte[] key);
+        @Nullable ByteBuffer get(ShardTable table, byte[] key);
 
         /** A cursor before the first row; to be closed before the view is. */
-        Cursor cursor(Table table);
+        Cursor cursor(ShardTable table);
     }
 
     /** A position in a table. Its key and value are valid until it moves. */
@@ -61,12 +61,12 @@ public interface SortedTables extends AutoCloseable {
     interface Transaction {
 
         /** Puts a row there, or in the place of one, with the bytes from there on as its value. */
-        void put(Table table, byte[] key, byte[] bytes, int from, int length);
+        void put(ShardTable table, byte[] key, byte[] bytes, int from, int length);
 
-        void remove(Table table, byte[] key);
+        void remove(ShardTable table, byte[] key);
 
         /** Removes all rows. */
-        void clear(Table table);
+        void clear(ShardTable table);
     }
 
     View view(Reader reader);
@@ -80,9 +80,9 @@ public interface SortedTables extends AutoCloseable {
     void commit(Consumer<Transaction> changes) throws IOException;
 
     /** How the tables are filled, as a reader sees it that has not opened its view. */
-    Fill fill(Reader reader);
+    TableUsage fill(Reader reader);
 
-    /** Where the last page ends, see {@link Fill}. Quickly answered; the writer asks. */
+    /** Where the last page ends, see {@link TableUsage}. Quickly answered; the writer asks. */
     long endBytes();
 
     /** Up to where they may grow before they have to be made larger. */

@@ -1,6 +1,6 @@
 package coterie.storage.core;
 
-import coterie.storage.Collect;
+import coterie.storage.Purge;
 import coterie.storage.ShardMap;
 import java.time.Duration;
 
@@ -21,7 +21,7 @@ import java.time.Duration;
  * @param overlayBytes the bytes of logged records that each shard buffers in memory before flushing
  *     them to the tables; the same amount again may be in a flush
  * @param keptIdle the maximum number of idle entries that a record's context keeps permanently; see
- *     {@link coterie.storage.Collect}
+ *     {@link coterie.storage.Purge}
  */
 public record StorageSettings(
         int shards,
@@ -99,7 +99,7 @@ public record StorageSettings(
                 new QueueBounds(16_384, 64 * MIB),
                 1024 * MIB,
                 16 * MIB,
-                Collect.KEPT_IDLE);
+                Purge.KEPT_IDLE);
     }
 
     /** The same with another durability. */

@@ -3,7 +3,7 @@ package coterie.storage.core;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.core.SortedTables.Transaction;
-import coterie.storage.table.Table;
+import coterie.storage.table.ShardTable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -30,7 +30,7 @@ final class Tables {
     private final ReadView background;
     private final ReadView writing;
     private final LongAdder damaged = new LongAdder();
-    private final DamageReports reports = new DamageReports();
+    private final CorruptionReports reports = new CorruptionReports();
 
     Tables(SortedTables sorted, System.Logger log) {
         this.sorted = sorted;
@@ -58,7 +58,7 @@ final class Tables {
     /** The stored state, or null if there is none or it is damaged. */
     @Nullable ShardState readState() {
         try (ReadView view = writing.renew()) {
-            ByteBuffer bytes = view.get(Table.SHARD, STATE_KEY);
+            ByteBuffer bytes = view.get(ShardTable.SHARD, STATE_KEY);
             return bytes == null ? null : ShardState.decode(bytes);
         } catch (MalformedException _) {
             damaged.increment();
@@ -71,7 +71,7 @@ final class Tables {
         SortedMap<byte[], ByteBuffer> rows = new TreeMap<>(Arrays::compareUnsigned);
         try (ReadView view = writing.renew()) {
             view.walk(
-                    Table.TREES,
+                    ShardTable.TREES,
                     new byte[] {0},
                     (key, value) -> {
                         byte[] partition = new byte[key.remaining()];
@@ -92,8 +92,8 @@ final class Tables {
         write(
                 state,
                 transaction -> {
-                    transaction.clear(Table.TREES);
-                    transaction.remove(Table.SHARD, UNFINISHED_KEY);
+                    transaction.clear(ShardTable.TREES);
+                    transaction.remove(ShardTable.SHARD, UNFINISHED_KEY);
                 });
     }
 
@@ -102,7 +102,8 @@ final class Tables {
         write(
                 state,
                 transaction ->
-                        treeRows.forEach((key, row) -> put(transaction, Table.TREES, key, row)));
+                        treeRows.forEach(
+                                (key, row) -> put(transaction, ShardTable.TREES, key, row)));
     }
 
     /** Stores the last rows of a batch, and the state. */
@@ -111,7 +112,7 @@ final class Tables {
                 state,
                 transaction -> {
                     rows.accept(transaction);
-                    transaction.remove(Table.SHARD, UNFINISHED_KEY);
+                    transaction.remove(ShardTable.SHARD, UNFINISHED_KEY);
                 });
     }
 
@@ -124,7 +125,7 @@ final class Tables {
             rows.accept(transaction);
             put(
                     transaction,
-                    Table.SHARD,
+                    ShardTable.SHARD,
                     UNFINISHED_KEY,
                     ByteBuffer.allocate(Long.BYTES).putLong(group).array());
         });
@@ -133,7 +134,7 @@ final class Tables {
     /** The last group of which they may hold a part without the rest, or 0. */
     long readUnfinished() {
         try (ReadView view = writing.renew()) {
-            ByteBuffer bytes = view.get(Table.SHARD, UNFINISHED_KEY);
+            ByteBuffer bytes = view.get(ShardTable.SHARD, UNFINISHED_KEY);
             return bytes == null || bytes.remaining() < Long.BYTES
                     ? 0
                     : bytes.getLong(bytes.position());
@@ -148,11 +149,12 @@ final class Tables {
     private void write(ShardState state, Consumer<Transaction> changes) throws IOException {
         sorted.commit(transaction -> {
             changes.accept(transaction);
-            put(transaction, Table.SHARD, STATE_KEY, state.encode());
+            put(transaction, ShardTable.SHARD, STATE_KEY, state.encode());
         });
     }
 
-    static void put(Transaction transaction, Table table, byte[] key, byte @Nullable [] value) {
+    static void put(
+            Transaction transaction, ShardTable table, byte[] key, byte @Nullable [] value) {
         if (value == null) {
             transaction.remove(table, key);
         } else {
@@ -161,7 +163,7 @@ final class Tables {
     }
 
     /** How they are filled, see {@link SortedTables#fill}. */
-    Fill fill(Reader reader) {
+    TableUsage fill(Reader reader) {
         return sorted.fill(reader);
     }
 
@@ -176,7 +178,7 @@ final class Tables {
     }
 
     /** The keys of records with a wrong checksum, for the trees to know. */
-    DamageReports reports() {
+    CorruptionReports reports() {
         return reports;
     }
 
@@ -189,9 +191,9 @@ final class Tables {
      * A row of another table cannot be read. Of a damaged cell whoever reads it is told, as often
      * as it is read.
      */
-    void damaged(Table table, MalformedException cause) {
+    void damaged(ShardTable table, MalformedException cause) {
         damaged.increment();
-        if (table == Table.CELLS || table == Table.RECORDS) {
+        if (table == ShardTable.CELLS || table == ShardTable.RECORDS) {
             return;
         }
         log.log(

@@ -3,8 +3,8 @@ package coterie.storage.core;
 import coterie.ring.PartitionId;
 import coterie.storage.CellListener;
 import coterie.storage.CellUpdate;
-import coterie.storage.OwedChange;
-import coterie.storage.Step;
+import coterie.storage.CommitStep;
+import coterie.storage.PendingRepairChange;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.merkle.Rehash;
 import coterie.storage.merkle.TreeQuery;
@@ -45,7 +45,7 @@ final class UpdateQueue {
         boolean mayUseReserve();
 
         /** All that wait for it, told that it ended so. */
-        Stream<Applied> ended(UpdateOutcome outcome);
+        Stream<AppliedUpdate> ended(UpdateOutcome outcome);
     }
 
     /**
@@ -53,11 +53,11 @@ final class UpdateQueue {
      *
      * @param bytes its accounted size in the queue
      */
-    record Pending(List<Step> steps, long bytes) implements Work {
+    record Pending(List<CommitStep> steps, long bytes) implements Work {
 
-        static Pending of(List<Step> steps) {
+        static Pending of(List<CommitStep> steps) {
             long bytes = 0;
-            for (Step step : steps) {
+            for (CommitStep step : steps) {
                 bytes += OVERHEAD_BYTES + step.update().sizeBytes();
             }
             return new Pending(steps, bytes);
@@ -65,7 +65,7 @@ final class UpdateQueue {
 
         @Override
         public boolean mayUseReserve() {
-            for (Step step : steps) {
+            for (CommitStep step : steps) {
                 if (!step.update().mayUseReserve()) {
                     return false;
                 }
@@ -74,9 +74,9 @@ final class UpdateQueue {
         }
 
         @Override
-        public Stream<Applied> ended(UpdateOutcome outcome) {
+        public Stream<AppliedUpdate> ended(UpdateOutcome outcome) {
             return steps.stream()
-                    .map(step -> new Applied.Ended(step.listener()::completed, outcome));
+                    .map(step -> new AppliedUpdate.Ended(step.listener()::completed, outcome));
         }
     }
 
@@ -95,13 +95,13 @@ final class UpdateQueue {
         }
 
         @Override
-        public Stream<Applied> ended(UpdateOutcome outcome) {
-            return Stream.of(new Applied.Ended(listener::failed, outcome));
+        public Stream<AppliedUpdate> ended(UpdateOutcome outcome) {
+            return Stream.of(new AppliedUpdate.Ended(listener::failed, outcome));
         }
     }
 
     /** One queued change to the pending repairs. */
-    record PendingOwed(OwedChange change, Runnable durable) implements Work {
+    record QueuedRepairChange(PendingRepairChange change, Runnable durable) implements Work {
 
         @Override
         public long bytes() {
@@ -115,23 +115,23 @@ final class UpdateQueue {
 
         /** Nobody hears of it then. */
         @Override
-        public Stream<Applied> ended(UpdateOutcome outcome) {
+        public Stream<AppliedUpdate> ended(UpdateOutcome outcome) {
             return Stream.empty();
         }
     }
 
     /** A request to the writer about its Merkle trees. */
-    sealed interface Question {
+    sealed interface TreeTask {
 
         /** Who is to hear the answer. */
         Consumer<?> listener();
 
         /** A request for one tree node. */
-        record OfTree(TreeQuery query, Consumer<@Nullable TreeView> listener) implements Question {}
+        record OfTree(TreeQuery query, Consumer<@Nullable TreeView> listener) implements TreeTask {}
 
         /** A request for one step of recomputing leaves. */
         record OfRehash(Rehash rehash, Consumer<Rehash.@Nullable Step> listener)
-                implements Question {}
+                implements TreeTask {}
     }
 
     /** The result of offering an item to the queue. */
@@ -145,7 +145,7 @@ final class UpdateQueue {
     private final ReentrantLock lock = new ReentrantLock();
     private final Runnable wake;
     private final ArrayDeque<Work> waiting = new ArrayDeque<>();
-    private final ArrayDeque<Question> requests = new ArrayDeque<>();
+    private final ArrayDeque<TreeTask> requests = new ArrayDeque<>();
     private long waitingBytes;
     private boolean closed;
 
@@ -172,7 +172,7 @@ final class UpdateQueue {
             }
             boolean overBytes = waitingBytes + work.bytes() > bounds.bytes() && !waiting.isEmpty();
             boolean overBounds = waiting.size() >= bounds.updates() || overBytes;
-            if (overBounds && !(work instanceof PendingOwed)) {
+            if (overBounds && !(work instanceof QueuedRepairChange)) {
                 return Offer.OVERLOADED;
             }
             waiting.addLast(work);
@@ -188,7 +188,7 @@ final class UpdateQueue {
     }
 
     /** Queues a request, unless too many wait. */
-    Offer ask(Question request) {
+    Offer ask(TreeTask request) {
         lock.lock();
         try {
             if (closed) {
@@ -206,7 +206,7 @@ final class UpdateQueue {
     }
 
     /** The request that waits longest, or null if none does. */
-    @Nullable Question request() {
+    @Nullable TreeTask request() {
         lock.lock();
         try {
             return requests.pollFirst();

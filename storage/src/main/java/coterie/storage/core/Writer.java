@@ -12,14 +12,14 @@ import org.jspecify.annotations.Nullable;
  * The single writer of a shard, which commits updates in groups. Each iteration takes the queued
  * updates, applies them to the synced state, exposes the resulting records, syncs them as one
  * group, and acknowledges them. All updates that arrived during one sync thus share the next.
- * {@link Drain} flushes the buffered rows to the tables concurrently.
+ * {@link Flusher} flushes the buffered rows to the tables concurrently.
  *
  * <p>A record is exposed before its sync, so that a coordinator can replicate it while the disk
  * syncs. If the sync then fails, the shard takes a new incarnation and stores the same records
  * again. A write that is lost nevertheless is never confused with a later one.
  *
- * <p>The {@link Host} calls the writer on one thread. Any exception that it throws is a failure to
- * pass to {@link #stop}.
+ * <p>The {@link EngineRuntime} calls the writer on one thread. Any exception that it throws is a
+ * failure to pass to {@link #stop}.
  */
 public final class Writer {
 
@@ -33,16 +33,16 @@ public final class Writer {
     private static final long MAX_UNSYNCED_BYTES = 16L << 20;
 
     private final UpdateQueue queue;
-    private final Layers layers;
+    private final WriteBuffers layers;
     private final Applier applier;
     private final GroupCommit groups;
-    private final Drain drain;
-    private final Dots dots;
+    private final Flusher drain;
+    private final DotSequence dots;
     private final ShardTrees trees;
-    private final Room room;
-    private final Backlog backlog;
+    private final DiskSpaceGuard room;
+    private final FlushTrigger backlog;
     private final StorageSettings settings;
-    private final Host host;
+    private final EngineRuntime host;
     private final LongAdder updates = new LongAdder();
     private final LongAdder commits = new LongAdder();
     private volatile boolean stopped;
@@ -50,21 +50,21 @@ public final class Writer {
     private long unsyncedSince;
     private long askedForRoom;
     private List<Work> taken = List.of();
-    private List<Applied> batch = List.of();
+    private List<AppliedUpdate> batch = List.of();
     private @Nullable IOException undrafted;
     private boolean shown;
 
     Writer(
             UpdateQueue queue,
-            Layers layers,
+            WriteBuffers layers,
             Applier applier,
             GroupCommit groups,
-            Drain drain,
-            Dots dots,
+            Flusher drain,
+            DotSequence dots,
             ShardTrees trees,
-            Room room,
+            DiskSpaceGuard room,
             StorageSettings settings,
-            Host host) {
+            EngineRuntime host) {
         this.queue = queue;
         this.layers = layers;
         this.applier = applier;
@@ -111,7 +111,7 @@ public final class Writer {
                         || layers.unsynced().bytes()
                                 >= Math.min(MAX_UNSYNCED_BYTES, settings.overlayBytes())
                         || syncDueNanos() <= 0
-                        || batch.stream().anyMatch(Applied::needsSync);
+                        || batch.stream().anyMatch(AppliedUpdate::needsSync);
         boolean syncs = due && !layers.unsynced().isEmpty();
         if (!syncs) {
             show();
@@ -127,8 +127,8 @@ public final class Writer {
     }
 
     private void apply() throws IOException {
-        Applier.Leave leave = leave();
-        Group over = layers.unsynced();
+        Applier.SpaceAvailable leave = leave();
+        WriteBatch over = layers.unsynced();
         if (over.isEmpty()) {
             unsyncedSince = host.nanos();
         }
@@ -142,13 +142,13 @@ public final class Writer {
     }
 
     /** Where there is little room, the tables take over the log first, so that it is known. */
-    private Applier.Leave leave() throws IOException {
+    private Applier.SpaceAvailable leave() throws IOException {
         boolean stuck =
                 layers.unsynced().bytes() > 2 * settings.overlayBytes()
                         || (drain.isStuck()
                                 && layers.activeWrittenBytes() > 2 * settings.overlayBytes());
         if (stuck) {
-            return new Applier.Leave(false, false);
+            return new Applier.SpaceAvailable(false, false);
         }
         long bytes = 0;
         long deleted = 0;
@@ -163,7 +163,8 @@ public final class Writer {
         if (!forWrites && groups.shrinkLog()) {
             forWrites = hasRoom(bytes);
         }
-        return new Applier.Leave(forWrites, forWrites || (deleted > 0 && room.forDeletes(deleted)));
+        return new Applier.SpaceAvailable(
+                forWrites, forWrites || (deleted > 0 && room.forDeletes(deleted)));
     }
 
     /** Whether there is room for so much beside all that waits for the tables. */
@@ -188,28 +189,28 @@ public final class Writer {
     private void show() {
         if (!shown && !batch.isEmpty()) {
             shown = true;
-            List<Applied> showing = batch;
-            host.post(() -> Applied.show(showing));
+            List<AppliedUpdate> showing = batch;
+            host.post(() -> AppliedUpdate.show(showing));
         }
     }
 
     private void acknowledge() {
         if (!batch.isEmpty()) {
-            List<Applied> durable = batch;
+            List<AppliedUpdate> durable = batch;
             batch = List.of();
-            for (Applied applied : durable) {
+            for (AppliedUpdate applied : durable) {
                 updates.add(applied.waits() ? 1 : 0);
             }
-            host.post(() -> Applied.complete(durable));
+            host.post(() -> AppliedUpdate.complete(durable));
         }
     }
 
     /** Acknowledges what need not be synced for that. */
     private void acknowledgeEarly() {
-        List<Applied> all = batch;
+        List<AppliedUpdate> all = batch;
         batch = all.stream().filter(applied -> !applied.needsSync()).toList();
         acknowledge();
-        batch = all.stream().filter(Applied::needsSync).toList();
+        batch = all.stream().filter(AppliedUpdate::needsSync).toList();
     }
 
     /** Makes durable what was applied, and acknowledges it; where that fails, once more. */
@@ -301,14 +302,14 @@ public final class Writer {
     }
 
     private void endBatch(UpdateOutcome outcome) {
-        List<Applied> failing = batch;
+        List<AppliedUpdate> failing = batch;
         batch = List.of();
         boolean wasShown = shown;
         host.post(() -> {
             if (!wasShown) {
-                Applied.tellEnded(failing);
+                AppliedUpdate.tellEnded(failing);
             }
-            Applied.fail(failing, outcome);
+            AppliedUpdate.fail(failing, outcome);
         });
     }
 
@@ -339,11 +340,11 @@ public final class Writer {
     }
 
     private void reject(List<Work> works) {
-        List<Applied> closed =
+        List<AppliedUpdate> closed =
                 works.stream()
                         .flatMap(work -> work.ended(new UpdateOutcome.Rejected(Cause.CLOSED)))
                         .toList();
-        host.post(() -> Applied.tellEnded(closed));
+        host.post(() -> AppliedUpdate.tellEnded(closed));
     }
 
     /** Whether it has stopped for a fault. */

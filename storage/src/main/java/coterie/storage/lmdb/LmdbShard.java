@@ -21,7 +21,7 @@ record LmdbShard(Engine engine, LmdbTables tables, ShardThreads threads) {
      * @param turns one for each of the node's writers that may work at once
      * @param wallMillis this node's wall clock
      * @param random for incarnations; nobody may be able to predict it, nor repeat it
-     * @throws FolderRefusedException if the shard's files are damaged
+     * @throws DirectoryRejectedException if the shard's files are damaged
      */
     static LmdbShard open(
             Path directory,
@@ -40,7 +40,7 @@ record LmdbShard(Engine engine, LmdbTables tables, ShardThreads threads) {
                         tables,
                         key -> KeyCodec.recordKey(partitioner.of(key), key),
                         mailbox,
-                        DiskWaits::anySinceAsked);
+                        PageFaults::anySinceAsked);
         ShardThreads threads =
                 new ShardThreads(name, mailbox, turns, wallMillis, random, prefetcher);
         try {
@@ -49,7 +49,7 @@ record LmdbShard(Engine engine, LmdbTables tables, ShardThreads threads) {
                             new Engine.Disk(
                                     tables,
                                     SegmentFile.in(directory),
-                                    new FolderSpace(directory, settings.reserveBytes())),
+                                    new DirectorySpace(directory, settings.reserveBytes())),
                             threads,
                             partitioner,
                             settings);

@@ -1,12 +1,12 @@
 package coterie.storage.lmdb;
 
-import coterie.storage.core.Fill;
 import coterie.storage.core.SortedTables;
 import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.core.SortedTables.Transaction;
 import coterie.storage.core.StorageSettings;
-import coterie.storage.lmdb.FolderRefusedException.Reason;
-import coterie.storage.table.Table;
+import coterie.storage.core.TableUsage;
+import coterie.storage.lmdb.DirectoryRejectedException.Reason;
+import coterie.storage.table.ShardTable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -44,7 +44,7 @@ final class LmdbTables implements SortedTables {
     private static final int MAX_TABLES = 16;
 
     private final Env<ByteBuffer> env;
-    private final Map<Table, Dbi<ByteBuffer>> tables = new EnumMap<>(Table.class);
+    private final Map<ShardTable, Dbi<ByteBuffer>> tables = new EnumMap<>(ShardTable.class);
 
     private final Map<Reader, LmdbView> ofReaders = new EnumMap<>(Reader.class);
 
@@ -60,7 +60,7 @@ final class LmdbTables implements SortedTables {
     private LmdbTables(Env<ByteBuffer> env, long mapMaxBytes) {
         this.env = env;
         this.mapMaxBytes = mapMaxBytes;
-        for (Table table : Table.values()) {
+        for (ShardTable table : ShardTable.values()) {
             tables.put(table, env.openDbi(table.tableName(), DbiFlags.MDB_CREATE));
         }
         while (views.size() < VIEWS) {
@@ -77,7 +77,7 @@ final class LmdbTables implements SortedTables {
     /**
      * Opens the environment in a directory, which is made if there is none.
      *
-     * @throws FolderRefusedException if LMDB finds its files damaged
+     * @throws DirectoryRejectedException if LMDB finds its files damaged
      */
     static LmdbTables open(Path directory, StorageSettings settings) throws IOException {
         Files.createDirectories(directory);
@@ -94,8 +94,8 @@ final class LmdbTables implements SortedTables {
             if (env != null) {
                 env.close();
             }
-            throw new FolderRefusedException(
-                    Reason.DAMAGED, directory, "cannot be opened: " + Faults.reason(e), e);
+            throw new DirectoryRejectedException(
+                    Reason.DAMAGED, directory, "cannot be opened: " + StorageErrors.reason(e), e);
         }
     }
 
@@ -110,8 +110,8 @@ final class LmdbTables implements SortedTables {
     }
 
     /**
-     * For a {@link FolderImage}. It is the first to be waited for, so no other reader waits behind
-     * it.
+     * For a {@link DirectorySnapshot}. It is the first to be waited for, so no other reader waits
+     * behind it.
      */
     LmdbView imaging() {
         return views.getLast();
@@ -151,22 +151,22 @@ final class LmdbTables implements SortedTables {
             this.transaction = transaction;
         }
 
-        private Dbi<ByteBuffer> table(Table table) {
+        private Dbi<ByteBuffer> table(ShardTable table) {
             return Objects.requireNonNull(tables.get(table));
         }
 
         @Override
-        public void put(Table table, byte[] key, byte[] bytes, int from, int length) {
+        public void put(ShardTable table, byte[] key, byte[] bytes, int from, int length) {
             table(table).reserve(transaction, inKeyBuffer(key), length).put(bytes, from, length);
         }
 
         @Override
-        public void remove(Table table, byte[] key) {
+        public void remove(ShardTable table, byte[] key) {
             table(table).delete(transaction, inKeyBuffer(key));
         }
 
         @Override
-        public void clear(Table table) {
+        public void clear(ShardTable table) {
             table(table).drop(transaction);
         }
     }
@@ -208,7 +208,7 @@ final class LmdbTables implements SortedTables {
     }
 
     /** Damages the last byte of a row. For tests. */
-    void damage(Table table, byte[] key) {
+    void damage(ShardTable table, byte[] key) {
         try (Txn<ByteBuffer> transaction = env.txnWrite()) {
             Dbi<ByteBuffer> damaged = Objects.requireNonNull(tables.get(table));
             ByteBuffer stored = damaged.get(transaction, inKeyBuffer(key));
@@ -235,7 +235,7 @@ final class LmdbTables implements SortedTables {
     }
 
     @Override
-    public Fill fill(Reader reader) {
+    public TableUsage fill(Reader reader) {
         LmdbView view = view(reader);
         view.open();
         try {
@@ -243,8 +243,8 @@ final class LmdbTables implements SortedTables {
                     pages(env.stat())
                             + tables.keySet().stream().mapToLong(t -> pages(view.stat(t))).sum();
             EnvInfo info = env.info();
-            return new Fill(
-                    view.stat(Table.RECORDS).entries,
+            return new TableUsage(
+                    view.stat(ShardTable.RECORDS).entries,
                     pages * pageBytes,
                     (info.lastPageNumber + 1) * pageBytes);
         } finally {

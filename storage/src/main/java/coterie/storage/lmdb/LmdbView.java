@@ -3,7 +3,7 @@ package coterie.storage.lmdb;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.core.ClosedStoreException;
 import coterie.storage.core.SortedTables;
-import coterie.storage.table.Table;
+import coterie.storage.table.ShardTable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -27,7 +27,7 @@ final class LmdbView implements SortedTables.View {
 
     private final ReentrantLock lock = new ReentrantLock();
     private final Txn<ByteBuffer> transaction;
-    private final Map<Table, Dbi<ByteBuffer>> tables;
+    private final Map<ShardTable, Dbi<ByteBuffer>> tables;
     private final ByteBuffer keyBuffer = ByteBuffer.allocateDirect(KeyCodec.MAX_HINT_BYTES);
     private boolean isOpen = true;
 
@@ -36,7 +36,7 @@ final class LmdbView implements SortedTables.View {
      *
      * @param transaction a read transaction that nobody else uses
      */
-    LmdbView(Txn<ByteBuffer> transaction, Map<Table, Dbi<ByteBuffer>> tables) {
+    LmdbView(Txn<ByteBuffer> transaction, Map<ShardTable, Dbi<ByteBuffer>> tables) {
         this.transaction = transaction;
         this.tables = tables;
         transaction.reset();
@@ -68,12 +68,12 @@ final class LmdbView implements SortedTables.View {
         return new UncheckedIOException(new IOException("LMDB cannot be read", e));
     }
 
-    private Dbi<ByteBuffer> table(Table table) {
+    private Dbi<ByteBuffer> table(ShardTable table) {
         return Objects.requireNonNull(tables.get(table));
     }
 
     @Override
-    public @Nullable ByteBuffer get(Table table, byte[] key) {
+    public @Nullable ByteBuffer get(ShardTable table, byte[] key) {
         try {
             return table(table).get(transaction, keyBuffer.clear().put(key).flip());
         } catch (LmdbException e) {
@@ -82,7 +82,7 @@ final class LmdbView implements SortedTables.View {
     }
 
     @Override
-    public SortedTables.Cursor cursor(Table table) {
+    public SortedTables.Cursor cursor(ShardTable table) {
         try {
             return new Place(table(table).openCursor(transaction), keyBuffer);
         } catch (LmdbException e) {
@@ -133,7 +133,7 @@ final class LmdbView implements SortedTables.View {
     }
 
     /** How many entries, and how many pages, a table has in this view. */
-    Stat stat(Table table) {
+    Stat stat(ShardTable table) {
         return table(table).stat(transaction);
     }
 

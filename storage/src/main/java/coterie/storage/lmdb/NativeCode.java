@@ -47,7 +47,9 @@ final class NativeCode {
     static synchronized void load(Path dataDirectory) throws IOException {
         Path within = dataDirectory.resolve(DIRECTORY_NAME);
         IOException rejection = rejection(within);
-        if (rejection != null && Faults.isNoSpace(rejection) && hasGivenUpReserve(dataDirectory)) {
+        if (rejection != null
+                && StorageErrors.isNoSpace(rejection)
+                && hasGivenUpReserve(dataDirectory)) {
             rejection = rejection(within);
         }
         if (rejection != null) {
@@ -66,7 +68,9 @@ final class NativeCode {
     /** A directory of an earlier version has no library yet. The shard makes its reserve again. */
     private static boolean hasGivenUpReserve(Path dataDirectory) throws IOException {
         return Files.deleteIfExists(
-                dataDirectory.resolve(DataFolder.SHARD_PREFIX + 0).resolve(FolderSpace.FILE_NAME));
+                dataDirectory
+                        .resolve(DataDirectory.SHARD_PREFIX + 0)
+                        .resolve(DirectorySpace.FILE_NAME));
     }
 
     private static void loadFromTemporary(IOException rejection) throws IOException {

@@ -3,8 +3,8 @@ package coterie.storage.lmdb;
 import coterie.ring.Key;
 import coterie.storage.Mailbox;
 import coterie.storage.core.ClosedStoreException;
-import coterie.storage.core.Host.Lookup;
-import coterie.storage.table.Table;
+import coterie.storage.core.EngineRuntime.Lookup;
+import coterie.storage.table.ShardTable;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * requests, probes and leases.
  *
  * <p>It detects disk access from the duration of reads, and checks a slow read against the
- * operating system's page faults ({@link DiskWaits}). After two reads have waited for the disk,
+ * operating system's page faults ({@link PageFaults}). After two reads have waited for the disk,
  * later reads are <em>prefetched</em>. They run on the mailbox once their pages are loaded, so that
  * a read and its consequences remain one step. Prefetching stops after enough reads that did not
  * need the disk.
@@ -125,7 +125,7 @@ final class Prefetcher {
      */
     void expect(Key key) {
         if (isWary()) {
-            boolean _ = isLeftToThreads(Table.RECORDS, recordKeys.apply(key), () -> {});
+            boolean _ = isLeftToThreads(ShardTable.RECORDS, recordKeys.apply(key), () -> {});
         }
     }
 
@@ -152,7 +152,7 @@ final class Prefetcher {
         }
     }
 
-    private boolean isLeftToThreads(Table table, byte[] recordKey, Runnable then) {
+    private boolean isLeftToThreads(ShardTable table, byte[] recordKey, Runnable then) {
         try {
             threads.execute(() -> {
                 try {
@@ -167,7 +167,7 @@ final class Prefetcher {
         }
     }
 
-    private void fetch(Table table, byte[] recordKey) {
+    private void fetch(ShardTable table, byte[] recordKey) {
         LmdbView own = views.remove(); // there are as many as threads
         long begun = System.nanoTime();
         try {

@@ -28,7 +28,7 @@ public final class RestoreTarget implements AutoCloseable {
             Set.of(
                     "lost+found",
                     "pod-id",
-                    ClaimedFolder.LOCK_NAME,
+                    LockedDirectory.LOCK_NAME,
                     NativeCode.DIRECTORY_NAME,
                     INPUT_NAME,
                     MARKER_NAME);
@@ -73,14 +73,14 @@ public final class RestoreTarget implements AutoCloseable {
     }
 
     private static boolean isWrittenByRestore(String name) {
-        return name.startsWith(DataFolder.SHARD_PREFIX)
-                || name.startsWith(DataFolder.AGREEMENT_NAME)
-                || name.startsWith(FolderLabel.FILE_NAME + ".");
+        return name.startsWith(DataDirectory.SHARD_PREFIX)
+                || name.startsWith(DataDirectory.AGREEMENT_NAME)
+                || name.startsWith(DirectoryLabel.FILE_NAME + ".");
     }
 
     /** The label is written last, so a directory that has one is complete. */
     private void removeUnfinished() throws IOException {
-        if (Files.exists(path.resolve(FolderLabel.FILE_NAME))) {
+        if (Files.exists(path.resolve(DirectoryLabel.FILE_NAME))) {
             return;
         }
         for (Path file : files(path)) {

@@ -3,7 +3,7 @@ package coterie.storage.lmdb;
 import coterie.ring.Key;
 import coterie.storage.Mailbox;
 import coterie.storage.core.Engine;
-import coterie.storage.core.Host;
+import coterie.storage.core.EngineRuntime;
 import coterie.storage.core.Writer;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * The threads of one shard: the writer, a thread for LMDB commits, a thread for scans and listings,
  * and the prefetch threads.
  */
-final class ShardThreads implements Host {
+final class ShardThreads implements EngineRuntime {
 
     /** The most scans and listings that wait. */
     static final int MAX_WAITING_READS = 1_024;
@@ -67,7 +67,7 @@ final class ShardThreads implements Host {
         this.wallMillis = wallMillis;
         this.random = random;
         this.prefetcher = prefetcher;
-        this.log = new ShardLog(name, System.getLogger(Engine.class.getName()));
+        this.log = new ShardLogger(name, System.getLogger(Engine.class.getName()));
         committing = Executors.newSingleThreadExecutor(named("-drain"));
         committing.execute(Niceness::yieldToClients);
         reading =
@@ -178,7 +178,7 @@ final class ShardThreads implements Host {
     }
 
     @Override
-    public Commit commit(Host.Work work) {
+    public Commit commit(EngineRuntime.Work work) {
         FutureTask<@Nullable Void> task =
                 new FutureTask<>(() -> {
                     work.run();

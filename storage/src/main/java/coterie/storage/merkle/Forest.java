@@ -84,7 +84,7 @@ public final class Forest {
      * What is to be read next for the leaves of a range, or null if all are trusted. No other
      * method is called before each record that was read went through {@link #count}.
      */
-    public @Nullable Stretch next(PartitionId partition, int firstLeaf, int lastLeaf) {
+    public @Nullable LeafRange next(PartitionId partition, int firstLeaf, int lastLeaf) {
         return of(partition).next(firstLeaf, lastLeaf);
     }
 
@@ -93,12 +93,13 @@ public final class Forest {
      *
      * @param counted what it counts for, or null if it failed its checksum
      */
-    public void count(PartitionId partition, Stretch stretch, Key key, @Nullable Counted counted) {
+    public void count(
+            PartitionId partition, LeafRange stretch, Key key, @Nullable TreeContribution counted) {
         of(partition).count(stretch, key, counted);
     }
 
     /** The stretch has no more records: its leaves are trusted. */
-    public void end(PartitionId partition, Stretch stretch) {
+    public void end(PartitionId partition, LeafRange stretch) {
         of(partition).end(stretch);
     }
 

@@ -65,7 +65,7 @@ final class PartitionTrees {
                 || (front != null && leafOf(front) == leaf && ORDER.compare(key, front) <= 0);
     }
 
-    private void add(int leaf, Counted counted, boolean out) {
+    private void add(int leaf, TreeContribution counted, boolean out) {
         if (counted.copies() >= byCopies.length) {
             byCopies = Arrays.copyOf(byCopies, counted.copies() + 1);
         }
@@ -120,7 +120,7 @@ final class PartitionTrees {
     }
 
     /** What is to be read next, or null if all of the range is trusted. */
-    @Nullable Stretch next(int firstLeaf, int lastLeaf) {
+    @Nullable LeafRange next(int firstLeaf, int lastLeaf) {
         int first = untrusted.nextSetBit(firstLeaf);
         if (first < 0 || first > lastLeaf) {
             return null;
@@ -132,7 +132,7 @@ final class PartitionTrees {
         }
         int last = Math.min(lastLeaf, untrusted.nextClearBit(first) - 1);
         int depth = shape.depth();
-        return new Stretch(
+        return new LeafRange(
                 first,
                 last,
                 new HashRange(
@@ -142,7 +142,7 @@ final class PartitionTrees {
     }
 
     /** Counts the stretch's next record, null if it is damaged: all before it have been read. */
-    void count(Stretch stretch, Key key, @Nullable Counted counted) {
+    void count(LeafRange stretch, Key key, @Nullable TreeContribution counted) {
         int leaf = leafOf(key);
         if (front != null && ORDER.compare(key, front) <= 0) {
             throw new IllegalStateException(key + " stands after " + front);
@@ -157,7 +157,7 @@ final class PartitionTrees {
     }
 
     /** The stretch has no more records. */
-    void end(Stretch stretch) {
+    void end(LeafRange stretch) {
         untrusted.clear(stretch.firstLeaf(), stretch.lastLeaf() + 1);
         front = null;
     }
@@ -193,7 +193,7 @@ final class PartitionTrees {
         untrusted.clear();
         untrusted.or(image.untrusted());
         for (TreeImage.LeafDigest leaf : image.digests()) {
-            add(leaf.leaf(), new Counted(leaf.copies(), leaf.digest()), false);
+            add(leaf.leaf(), new TreeContribution(leaf.copies(), leaf.digest()), false);
         }
     }
 }

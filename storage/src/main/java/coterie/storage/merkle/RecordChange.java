@@ -14,6 +14,6 @@ import org.jspecify.annotations.Nullable;
 public record RecordChange(
         PartitionId partition,
         Key key,
-        @Nullable Counted before,
-        @Nullable Counted after,
+        @Nullable TreeContribution before,
+        @Nullable TreeContribution after,
         boolean damaged) {}

@@ -21,12 +21,12 @@ public final class CellRows {
 
     /** A partition's own cell. */
     public static Cell own(Rows rows, PartitionId partition) {
-        return decode(rows, rows.get(Table.CELLS, RowKeys.partition(partition)));
+        return decode(rows, rows.get(ShardTable.CELLS, RowKeys.partition(partition)));
     }
 
     /** The cell under a key. */
     public static Cell get(Rows rows, PartitionId partition, Key key) {
-        return decode(rows, rows.get(Table.CELLS, KeyCodec.recordKey(partition, key)));
+        return decode(rows, rows.get(ShardTable.CELLS, KeyCodec.recordKey(partition, key)));
     }
 
     /** The cell in a row, or in none. */
@@ -37,7 +37,7 @@ public final class CellRows {
         try {
             return new Cell.Holds(CellCodec.decode(row));
         } catch (MalformedException e) {
-            rows.damaged(Table.CELLS, e);
+            rows.damaged(ShardTable.CELLS, e);
             return Cell.Damaged.DAMAGED;
         }
     }

@@ -2,11 +2,11 @@ package coterie.storage.table;
 
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.storage.Owed;
+import coterie.storage.PendingRepair;
 import coterie.storage.Slot;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.Output;
-import coterie.storage.codec.OwedCodec;
+import coterie.storage.codec.PendingRepairCodec;
 
 /** Builds the keys of table rows. */
 public final class RowKeys {
@@ -43,9 +43,9 @@ public final class RowKeys {
         return out.toBytes();
     }
 
-    static byte[] owed(Owed owed) {
+    static byte[] owed(PendingRepair owed) {
         Output out = new Output();
-        OwedCodec.encode(out, owed);
+        PendingRepairCodec.encode(out, owed);
         return out.toBytes();
     }
 

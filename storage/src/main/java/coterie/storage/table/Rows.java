@@ -9,17 +9,17 @@ import org.jspecify.annotations.Nullable;
 public interface Rows {
 
     /** The value under a key, or null. */
-    @Nullable ByteBuffer get(Table table, byte[] key);
+    @Nullable ByteBuffer get(ShardTable table, byte[] key);
 
     /** Shows the rows from a key on, in the order of their keys, until the visitor has enough. */
-    void walk(Table table, byte[] from, Visitor visitor);
+    void walk(ShardTable table, byte[] from, Visitor visitor);
 
     /**
      * Shows the rows whose keys begin with a prefix.
      *
      * @param after only those behind this key, or null for all
      */
-    default void walk(Table table, byte[] prefix, byte @Nullable [] after, Visitor visitor) {
+    default void walk(ShardTable table, byte[] prefix, byte @Nullable [] after, Visitor visitor) {
         boolean resumes = after != null && Arrays.compareUnsigned(after, prefix) >= 0;
         byte[] from = resumes && after != null ? after : prefix;
         walk(
@@ -39,7 +39,7 @@ public interface Rows {
     }
 
     /** Counts and reports a row that cannot be read. */
-    void damaged(Table table, MalformedException cause);
+    void damaged(ShardTable table, MalformedException cause);
 
     /** Receives the rows of a scan. */
     @FunctionalInterface

@@ -2,9 +2,9 @@ package coterie.storage.table;
 
 import coterie.ring.Key;
 import coterie.ring.NodeId;
-import coterie.storage.Held;
-import coterie.storage.HeldHint;
 import coterie.storage.Hint;
+import coterie.storage.HintLookup;
+import coterie.storage.RecordLookup;
 import coterie.storage.Slot;
 import coterie.storage.StoredRecord;
 import coterie.storage.TombstoneScan;
@@ -31,19 +31,19 @@ public final class SideReader {
     private SideReader() {}
 
     /** The hint in a slot. */
-    public static HeldHint hint(Rows rows, Slot.Hint slot) {
-        return held(rows.get(Table.HINTS, RowKeys.hint(slot)), rows);
+    public static HintLookup hint(Rows rows, Slot.Hint slot) {
+        return held(rows.get(ShardTable.HINTS, RowKeys.hint(slot)), rows);
     }
 
-    static HeldHint held(@Nullable ByteBuffer value, Rows rows) {
+    static HintLookup held(@Nullable ByteBuffer value, Rows rows) {
         if (value == null) {
-            return HeldHint.Missing.MISSING;
+            return HintLookup.Missing.MISSING;
         }
         try {
-            return new HeldHint.Found(HintCodec.decode(value));
+            return new HintLookup.Found(HintCodec.decode(value));
         } catch (MalformedException e) {
-            rows.damaged(Table.HINTS, e);
-            return HeldHint.Damaged.DAMAGED;
+            rows.damaged(ShardTable.HINTS, e);
+            return HintLookup.Damaged.DAMAGED;
         }
     }
 
@@ -69,23 +69,23 @@ public final class SideReader {
             Rows rows, NodeId target, SortedSet<Long> orders, Unreadable unreadable) {
         Deque<Slot.Hint> damaged = new ArrayDeque<>();
         rows.walk(
-                Table.HINTS,
+                ShardTable.HINTS,
                 RowKeys.target(target),
                 null,
                 (key, value) -> {
                     try {
                         Slot.Hint slot = new Slot.Hint(target, KeyCodec.decodeHintKey(key));
                         switch (held(value, rows)) {
-                            case HeldHint.Found(Hint hint) -> {
+                            case HintLookup.Found(Hint hint) -> {
                                 if (orders.remove(hint.order())) {
                                     unreadable.found(slot, hint.order());
                                 }
                             }
-                            case HeldHint.Damaged _ -> damaged.add(slot);
-                            case HeldHint.Missing _ -> {}
+                            case HintLookup.Damaged _ -> damaged.add(slot);
+                            case HintLookup.Missing _ -> {}
                         }
                     } catch (MalformedException e) {
-                        rows.damaged(Table.HINTS, e);
+                        rows.damaged(ShardTable.HINTS, e);
                     }
                     return true;
                 });
@@ -102,13 +102,13 @@ public final class SideReader {
     public static long greatestNumber(Rows rows) {
         long[] greatest = {0};
         rows.walk(
-                Table.HINT_ORDER,
+                ShardTable.HINT_ORDER,
                 ANY,
                 (key, _) -> {
                     greatest[0] = Math.max(greatest[0], key.getLong(key.limit() - Long.BYTES));
                     return true;
                 });
-        for (Table table : List.of(Table.TOMBSTONES, Table.OWED)) {
+        for (ShardTable table : List.of(ShardTable.TOMBSTONES, ShardTable.OWED)) {
             rows.walk(
                     table,
                     ANY,
@@ -137,26 +137,27 @@ public final class SideReader {
      * @return unverified, where a hint is damaged
      * @throws DivergedException if a hint contradicts the record
      */
-    public static Held withHints(Held own, Key key, Rows rows, Collection<NodeId> targets) {
-        Held all = own;
+    public static RecordLookup withHints(
+            RecordLookup own, Key key, Rows rows, Collection<NodeId> targets) {
+        RecordLookup all = own;
         for (NodeId target : targets) {
             all =
                     switch (hint(rows, new Slot.Hint(target, key))) {
-                        case HeldHint.Missing _ -> all;
-                        case HeldHint.Damaged _ -> unverified(all);
-                        case HeldHint.Found(Hint hint) -> joined(all, hint.record());
+                        case HintLookup.Missing _ -> all;
+                        case HintLookup.Damaged _ -> unverified(all);
+                        case HintLookup.Found(Hint hint) -> joined(all, hint.record());
                     };
         }
         return all;
     }
 
-    private static Held joined(Held held, StoredRecord hinted) {
-        if (!(held instanceof Held.Found found)) {
-            return new Held.Found(
+    private static RecordLookup joined(RecordLookup held, StoredRecord hinted) {
+        if (!(held instanceof RecordLookup.Found found)) {
+            return new RecordLookup.Found(
                     new StoredRecord(hinted.siblings(), hinted.copies(), null, held.verified()));
         }
         StoredRecord record = found.record();
-        return new Held.Found(
+        return new RecordLookup.Found(
                 new StoredRecord(
                         record.siblings().merge(hinted.siblings()),
                         Math.max(record.copies(), hinted.copies()),
@@ -165,13 +166,13 @@ public final class SideReader {
     }
 
     /** The same, but no longer all that this node was ever told. */
-    public static Held unverified(Held held) {
+    public static RecordLookup unverified(RecordLookup held) {
         return switch (held) {
-            case Held.Found(StoredRecord record) ->
-                    new Held.Found(
+            case RecordLookup.Found(StoredRecord record) ->
+                    new RecordLookup.Found(
                             new StoredRecord(
                                     record.siblings(), record.copies(), record.actor(), false));
-            case Held.Missing _, Held.Damaged _ -> Held.Damaged.DAMAGED;
+            case RecordLookup.Missing _, RecordLookup.Damaged _ -> RecordLookup.Damaged.DAMAGED;
         };
     }
 }

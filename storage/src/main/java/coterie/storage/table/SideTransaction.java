@@ -4,14 +4,14 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Partitioner;
 import coterie.storage.Change;
-import coterie.storage.Collect;
-import coterie.storage.DiscardDamaged;
+import coterie.storage.DiscardCorruptHint;
 import coterie.storage.DotSource;
-import coterie.storage.GiveUp;
-import coterie.storage.HeldHint;
+import coterie.storage.ExpireHint;
 import coterie.storage.Hint;
-import coterie.storage.Owed;
-import coterie.storage.OwedChange;
+import coterie.storage.HintLookup;
+import coterie.storage.PendingRepair;
+import coterie.storage.PendingRepairChange;
+import coterie.storage.Purge;
 import coterie.storage.Slot;
 import coterie.storage.StoredRecord;
 import coterie.storage.Update;
@@ -41,7 +41,7 @@ public final class SideTransaction {
      * @param commit the number of the commit that will contain the transaction
      * @param hintBytesPerTarget the maximum size of the hints for one target
      * @param keptIdle the maximum number of idle entries that a context keeps permanently; see
-     *     {@link Collect}
+     *     {@link Purge}
      */
     public record Terms(
             Partitioner partitioner,
@@ -52,8 +52,8 @@ public final class SideTransaction {
             int keptIdle) {}
 
     private final Rows rows;
-    private final Ledger ledger;
-    private final Changes changes;
+    private final SideTableSummary ledger;
+    private final RowChanges changes;
     private final Terms terms;
 
     /**
@@ -62,7 +62,7 @@ public final class SideTransaction {
      * @param ledger the committed rows summed up
      * @param changes what was changed since, by which this transaction's own are collected
      */
-    public SideTransaction(Rows rows, Ledger ledger, Changes changes, Terms terms) {
+    public SideTransaction(Rows rows, SideTableSummary ledger, RowChanges changes, Terms terms) {
         this.rows = rows;
         this.ledger = ledger;
         this.changes = changes;
@@ -76,57 +76,58 @@ public final class SideTransaction {
      * @return null if there is no room for it within the target's bound
      * @throws coterie.storage.version.DivergedException if it contradicts what is held
      */
-    public @Nullable Decision decide(Slot.Hint slot, Update update) {
-        HeldHint before = hint(slot);
-        if (update instanceof DiscardDamaged(long order)) {
-            return new Decision(
-                    before instanceof HeldHint.Damaged
+    public @Nullable StagedChange decide(Slot.Hint slot, Update update) {
+        HintLookup before = hint(slot);
+        if (update instanceof DiscardCorruptHint(long order)) {
+            return new StagedChange(
+                    before instanceof HintLookup.Damaged
                             ? Change.Remove.REMOVE
                             : Change.Differs.DIFFERS,
                     () -> discard(slot, before, order));
         }
-        if (update instanceof GiveUp && before.counted()) {
-            return Decision.toLeave(Change.Differs.DIFFERS);
+        if (update instanceof ExpireHint && before.counted()) {
+            return StagedChange.toLeave(Change.Differs.DIFFERS);
         }
         Change change = update.apply(before.held(), terms.dots());
         boolean counted = update.countedAfter(before.counted());
         return switch (change) {
             case Change.Store(StoredRecord record, var _) -> {
                 if (hasRoom(slot, before, record)) {
-                    yield new Decision(change, () -> put(slot, before, record, counted));
+                    yield new StagedChange(change, () -> put(slot, before, record, counted));
                 }
                 boolean countsItself = update.countedAfter(false);
                 yield countsItself
                         ? null
-                        : new Decision(Change.Dropped.DROPPED, () -> notePendingRepair(slot));
+                        : new StagedChange(Change.Dropped.DROPPED, () -> notePendingRepair(slot));
             }
             case Change.Keep _
-                    when before instanceof HeldHint.Found(Hint hint) && hint.counted() != counted ->
-                    new Decision(change, () -> put(slot, hint, hint.record(), counted));
-            case Change.Remove _ -> new Decision(change, () -> remove(slot, before));
-            case Change.Keep _, Change.Differs _, Change.Dropped _, Change.Refuse _ ->
-                    Decision.toLeave(change);
+                    when before instanceof HintLookup.Found(Hint hint)
+                            && hint.counted() != counted ->
+                    new StagedChange(change, () -> put(slot, hint, hint.record(), counted));
+            case Change.Remove _ -> new StagedChange(change, () -> remove(slot, before));
+            case Change.Keep _, Change.Differs _, Change.Dropped _, Change.WriteRejection _ ->
+                    StagedChange.toLeave(change);
         };
     }
 
-    private boolean hasRoom(Slot.Hint slot, HeldHint before, StoredRecord record) {
+    private boolean hasRoom(Slot.Hint slot, HintLookup before, StoredRecord record) {
         long more = Hint.weightBytes(slot.key(), record) - weightOf(slot, before);
         return more <= 0
                 || ledger.bytesOf(slot.target()) + changes.growthOf(slot.target()).bytes() + more
                         <= terms.hintBytesPerTarget();
     }
 
-    private static long weightOf(Slot.Hint slot, HeldHint held) {
-        return held instanceof HeldHint.Found(Hint hint)
+    private static long weightOf(Slot.Hint slot, HintLookup held) {
+        return held instanceof HintLookup.Found(Hint hint)
                 ? Hint.weightBytes(slot.key(), hint.record())
                 : 0;
     }
 
-    private void put(Slot.Hint slot, HeldHint before, StoredRecord record, boolean counted) {
+    private void put(Slot.Hint slot, HintLookup before, StoredRecord record, boolean counted) {
         switch (before) {
-            case HeldHint.Found(Hint hint) -> put(slot, hint, record, counted);
-            case HeldHint.Missing _ -> putFirst(slot, record, counted);
-            case HeldHint.Damaged _ -> {
+            case HintLookup.Found(Hint hint) -> put(slot, hint, record, counted);
+            case HintLookup.Missing _ -> putFirst(slot, record, counted);
+            case HintLookup.Damaged _ -> {
                 notePendingRepair(slot);
                 putFirst(slot, record, counted);
             }
@@ -150,23 +151,25 @@ public final class SideTransaction {
     private void write(Slot.Hint slot, Hint hint) {
         Output out = new Output();
         HintCodec.encode(out, hint);
-        changes.put(Table.HINTS, RowKeys.hint(slot), out.toBytes());
+        changes.put(ShardTable.HINTS, RowKeys.hint(slot), out.toBytes());
         out.clear();
         long weightBytes = Hint.weightBytes(slot.key(), hint.record());
         HintCodec.encode(out, new HintCodec.Row(hint.sinceMillis(), weightBytes, slot.key()));
         changes.put(
-                Table.HINT_ORDER, RowKeys.hintOrder(slot.target(), hint.order()), out.toBytes());
+                ShardTable.HINT_ORDER,
+                RowKeys.hintOrder(slot.target(), hint.order()),
+                out.toBytes());
     }
 
-    private void remove(Slot.Hint slot, HeldHint before) {
+    private void remove(Slot.Hint slot, HintLookup before) {
         switch (before) {
-            case HeldHint.Missing _ -> {}
-            case HeldHint.Found(Hint hint) -> {
-                changes.remove(Table.HINTS, RowKeys.hint(slot));
+            case HintLookup.Missing _ -> {}
+            case HintLookup.Found(Hint hint) -> {
+                changes.remove(ShardTable.HINTS, RowKeys.hint(slot));
                 removeOrder(slot.target(), hint.order());
             }
-            case HeldHint.Damaged _ -> {
-                changes.remove(Table.HINTS, RowKeys.hint(slot));
+            case HintLookup.Damaged _ -> {
+                changes.remove(ShardTable.HINTS, RowKeys.hint(slot));
                 notePendingRepair(slot);
             }
         }
@@ -176,22 +179,22 @@ public final class SideTransaction {
      * A damaged hint does not tell its order number, so whoever overwrote one left its row here. A
      * damaged row is written again where its hint is sound.
      */
-    private void discard(Slot.Hint slot, HeldHint before, long order) {
-        boolean isItsOwn = before instanceof HeldHint.Found(Hint hint) && hint.order() == order;
+    private void discard(Slot.Hint slot, HintLookup before, long order) {
+        boolean isItsOwn = before instanceof HintLookup.Found(Hint hint) && hint.order() == order;
         if (isItsOwn && isListed(slot.target(), order)) {
             return;
         }
         removeOrder(slot.target(), order);
-        if (isItsOwn && before instanceof HeldHint.Found(Hint hint)) {
+        if (isItsOwn && before instanceof HintLookup.Found(Hint hint)) {
             write(slot, hint);
             changes.grow(slot.target(), 1, Hint.weightBytes(slot.key(), hint.record()));
-        } else if (before instanceof HeldHint.Damaged) {
+        } else if (before instanceof HintLookup.Damaged) {
             remove(slot, before);
         }
     }
 
     private boolean isListed(NodeId target, long order) {
-        ByteBuffer row = get(Table.HINT_ORDER, RowKeys.hintOrder(target, order));
+        ByteBuffer row = get(ShardTable.HINT_ORDER, RowKeys.hintOrder(target, order));
         if (row == null) {
             return false;
         }
@@ -203,54 +206,60 @@ public final class SideTransaction {
         }
     }
 
-    /** A row that cannot be read was counted as a hint of no weight, see {@link Ledger}. */
+    /**
+     * A row that cannot be read was counted as a hint of no weight, see {@link SideTableSummary}.
+     */
     private void removeOrder(NodeId target, long order) {
         byte[] key = RowKeys.hintOrder(target, order);
-        ByteBuffer row = get(Table.HINT_ORDER, key);
+        ByteBuffer row = get(ShardTable.HINT_ORDER, key);
         if (row != null) {
-            changes.remove(Table.HINT_ORDER, key);
+            changes.remove(ShardTable.HINT_ORDER, key);
             long weightBytes = 0;
             try {
                 weightBytes = HintCodec.decodeRow(row).weightBytes();
             } catch (MalformedException e) {
-                rows.damaged(Table.HINT_ORDER, e);
+                rows.damaged(ShardTable.HINT_ORDER, e);
             }
             changes.grow(target, -1, -weightBytes);
         }
     }
 
-    private HeldHint hint(Slot.Hint slot) {
-        return SideReader.held(get(Table.HINTS, RowKeys.hint(slot)), rows);
+    private HintLookup hint(Slot.Hint slot) {
+        return SideReader.held(get(ShardTable.HINTS, RowKeys.hint(slot)), rows);
     }
 
-    private @Nullable ByteBuffer get(Table table, byte[] key) {
+    private @Nullable ByteBuffer get(ShardTable table, byte[] key) {
         Row over = changes.get(table, key);
         return over == null ? rows.get(table, key) : over.buffer();
     }
 
     private void notePendingRepair(Slot.Hint slot) {
-        note(new Owed(terms.partitioner().of(slot.key()), slot.target(), Owed.Reason.MISSED_HINT));
+        note(
+                new PendingRepair(
+                        terms.partitioner().of(slot.key()),
+                        slot.target(),
+                        PendingRepair.Reason.MISSED_HINT));
     }
 
-    private void note(Owed owed) {
-        changes.put(Table.OWED, RowKeys.owed(owed), RowKeys.number(terms.commit()));
+    private void note(PendingRepair owed) {
+        changes.put(ShardTable.OWED, RowKeys.owed(owed), RowKeys.number(terms.commit()));
     }
 
     /** Changes what is owed. The task is for whoever commits it, to be run after that. */
-    public void apply(OwedChange change, Runnable durable) {
+    public void apply(PendingRepairChange change, Runnable durable) {
         switch (change) {
-            case OwedChange.Note(Owed owed) -> note(owed);
-            case OwedChange.Settle(Owed owed, long asOfCommit) -> {
-                ByteBuffer noted = get(Table.OWED, RowKeys.owed(owed));
+            case PendingRepairChange.Note(PendingRepair owed) -> note(owed);
+            case PendingRepairChange.Settle(PendingRepair owed, long asOfCommit) -> {
+                ByteBuffer noted = get(ShardTable.OWED, RowKeys.owed(owed));
                 if (noted != null && noted.getLong(noted.position()) <= asOfCommit) {
-                    changes.remove(Table.OWED, RowKeys.owed(owed));
+                    changes.remove(ShardTable.OWED, RowKeys.owed(owed));
                 }
             }
-            case OwedChange.AcknowledgeStart(List<Owed> all) -> {
+            case PendingRepairChange.AcknowledgeStart(List<PendingRepair> all) -> {
                 all.forEach(this::note);
                 changes.setStartedEmpty(false);
             }
-            case OwedChange.Forgot _ -> {
+            case PendingRepairChange.Forgot _ -> {
                 terms.dots().renew();
                 changes.setStartedEmpty(true);
             }
@@ -264,7 +273,7 @@ public final class SideTransaction {
      * all the time would never be old enough.
      */
     public void list(Key key, byte[] recordKey, StoredRecord record) {
-        boolean goesWhole = Collect.holdsTombstonesAlone(record);
+        boolean goesWhole = Purge.holdsTombstonesAlone(record);
         CausalContext idle = goesWhole ? CausalContext.EMPTY : record.siblings().idle();
         if (goesWhole || listed(key, recordKey).common(idle).isEmpty()) {
             Output out = new Output();
@@ -273,22 +282,22 @@ public final class SideTransaction {
             if (!goesWhole) {
                 VersionCodec.encode(out, idle);
             }
-            changes.put(Table.TOMBSTONES, recordKey, out.toBytes());
+            changes.put(ShardTable.TOMBSTONES, recordKey, out.toBytes());
         }
     }
 
     private CausalContext listed(Key key, byte[] recordKey) {
-        ByteBuffer row = get(Table.TOMBSTONES, recordKey);
+        ByteBuffer row = get(ShardTable.TOMBSTONES, recordKey);
         try {
             return row == null ? CausalContext.EMPTY : SideReader.entry(key, row).idle();
         } catch (MalformedException e) {
-            rows.damaged(Table.TOMBSTONES, e);
+            rows.damaged(ShardTable.TOMBSTONES, e);
             return CausalContext.EMPTY;
         }
     }
 
     /** The record is gone, or nothing of it is to be forgotten. */
     public void unlist(byte[] recordKey) {
-        changes.remove(Table.TOMBSTONES, recordKey);
+        changes.remove(ShardTable.TOMBSTONES, recordKey);
     }
 }

@@ -2,9 +2,10 @@
  * The side tables that a shard stores in addition to its records: hints for other nodes, pending
  * repairs, the index of tombstone records, and cells.
  *
- * <p>Start with {@link coterie.storage.table.Table}, {@link coterie.storage.table.SideTransaction},
- * {@link coterie.storage.table.Ledger} and {@link coterie.storage.table.ChangingCells}. This
- * package is independent of where the {@link coterie.storage.table.Rows} are stored.
+ * <p>Start with {@link coterie.storage.table.ShardTable}, {@link
+ * coterie.storage.table.SideTransaction}, {@link coterie.storage.table.SideTableSummary} and {@link
+ * coterie.storage.table.BufferedCells}. This package is independent of where the {@link
+ * coterie.storage.table.Rows} are stored.
  */
 @NullMarked
 package coterie.storage.table;

@@ -9,7 +9,7 @@ import coterie.ring.PartitionId;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
 import coterie.storage.Hint;
-import coterie.storage.Owed;
+import coterie.storage.PendingRepair;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -21,12 +21,12 @@ class HintCodecTest {
     private static final Key KEY = Key.of("b", new byte[] {0x6B, 0, (byte) 0xFF});
     private static final NodeId TARGET = new NodeId("n-2");
     private static final Hint HINT =
-            new Hint(Samples.SMALLEST, true, 1_763_719_200_123L, 0x0102_0304L);
+            new Hint(SampleRecords.SMALLEST, true, 1_763_719_200_123L, 0x0102_0304L);
 
     private static final Gen<Hint> HINTS =
             random ->
                     new Hint(
-                            Samples.RECORDS.from(random.split()),
+                            SampleRecords.RECORDS.from(random.split()),
                             random.nextBoolean(),
                             random.nextLong(),
                             random.nextLong(1, Long.MAX_VALUE));
@@ -114,13 +114,13 @@ class HintCodecTest {
 
     @Test
     void whatIsOwedStaysAsItIsWritten() throws MalformedException {
-        for (Owed.Reason reason : Owed.Reason.values()) {
-            Owed owed = new Owed(PartitionId.of(0x123), TARGET, reason);
+        for (PendingRepair.Reason reason : PendingRepair.Reason.values()) {
+            PendingRepair owed = new PendingRepair(PartitionId.of(0x123), TARGET, reason);
             Output out = new Output();
-            OwedCodec.encode(out, owed);
+            PendingRepairCodec.encode(out, owed);
             byte[] bytes = out.toBytes();
-            assertThat(OwedCodec.decode(ByteBuffer.wrap(bytes))).isEqualTo(owed);
-            String number = reason == Owed.Reason.MISSED_HINT ? "00" : "01";
+            assertThat(PendingRepairCodec.decode(ByteBuffer.wrap(bytes))).isEqualTo(owed);
+            String number = reason == PendingRepair.Reason.MISSED_HINT ? "00" : "01";
             assertThat(hex(out)).isEqualTo("0123" + number + "6e2d3200");
         }
     }
@@ -137,8 +137,9 @@ class HintCodecTest {
                     "012300" + "4e00",
                     "012300" + "6e320000"
                 }) {
-            assertThatThrownBy(
-                            () -> OwedCodec.decode(ByteBuffer.wrap(HexFormat.of().parseHex(hex))))
+            assertThatThrownBy(() ->
+                            PendingRepairCodec.decode(
+                                    ByteBuffer.wrap(HexFormat.of().parseHex(hex))))
                     .as(hex)
                     .isInstanceOf(MalformedException.class);
         }

@@ -46,22 +46,24 @@ class RecordCodecTest {
 
     @Test
     void format1StaysAsItWasWritten() throws IOException, MalformedException {
-        assertThat(encode(Samples.TWO_SIBLINGS)).isEqualTo(golden("record-1-two-siblings.hex"));
-        assertThat(decode(golden("record-1-two-siblings.hex"))).isEqualTo(Samples.TWO_SIBLINGS);
-        assertThat(encode(Samples.SMALLEST)).isEqualTo(golden("record-1-smallest.hex"));
-        assertThat(decode(golden("record-1-smallest.hex"))).isEqualTo(Samples.SMALLEST);
+        assertThat(encode(SampleRecords.TWO_SIBLINGS))
+                .isEqualTo(golden("record-1-two-siblings.hex"));
+        assertThat(decode(golden("record-1-two-siblings.hex")))
+                .isEqualTo(SampleRecords.TWO_SIBLINGS);
+        assertThat(encode(SampleRecords.SMALLEST)).isEqualTo(golden("record-1-smallest.hex"));
+        assertThat(decode(golden("record-1-smallest.hex"))).isEqualTo(SampleRecords.SMALLEST);
     }
 
     @Test
     void aNewerHeaderIsReadByAnOlderReader() throws IOException, MalformedException {
-        assertThat(decode(golden("record-1-newer-header.hex"))).isEqualTo(Samples.SMALLEST);
+        assertThat(decode(golden("record-1-newer-header.hex"))).isEqualTo(SampleRecords.SMALLEST);
     }
 
     @Test
     void whatIsWrittenIsReadBackFromHeapAndFromMappedMemory() {
         Property.forAll(
                 2_000,
-                Samples.RECORDS,
+                SampleRecords.RECORDS,
                 record -> {
                     byte[] bytes = encode(record);
                     assertThat(decode(bytes)).isEqualTo(record);
@@ -77,7 +79,7 @@ class RecordCodecTest {
     void equalSiblingsHaveEqualBytes() {
         Property.forAll(
                 500,
-                Samples.RECORDS,
+                SampleRecords.RECORDS,
                 record -> {
                     Siblings siblings = record.siblings();
                     CausalContext context = siblings.context();
@@ -100,7 +102,7 @@ class RecordCodecTest {
     void everyFlippedBitAndEveryTruncationIsFoundOut() {
         Property.forAll(
                 100,
-                Samples.RECORDS,
+                SampleRecords.RECORDS,
                 record -> {
                     byte[] bytes = encode(record);
                     for (int bit = 0; bit < bytes.length * Byte.SIZE; bit++) {
@@ -129,7 +131,9 @@ class RecordCodecTest {
                 attacks,
                 seeds -> {
                     byte[] bytes =
-                            encode(Samples.RECORDS.from(new SplittableRandom(seeds.getFirst())));
+                            encode(
+                                    SampleRecords.RECORDS.from(
+                                            new SplittableRandom(seeds.getFirst())));
                     SplittableRandom random = new SplittableRandom(seeds.getLast());
                     for (int left = random.nextInt(1, 4); left > 0; left--) {
                         bytes[random.nextInt(5, bytes.length)] =
@@ -157,7 +161,7 @@ class RecordCodecTest {
 
     @Test
     void aNewerFormatIsNamed() {
-        byte[] bytes = encode(Samples.SMALLEST);
+        byte[] bytes = encode(SampleRecords.SMALLEST);
         bytes[0] = 2;
         assertThatThrownBy(() -> decode(bytes))
                 .isInstanceOf(MalformedException.class)

@@ -27,7 +27,7 @@ class VersionCodecTest {
     void contextsAndSiblingsAreReadBackAsTheyWereWritten() {
         Property.forAll(
                 2_000,
-                Samples.RECORDS,
+                SampleRecords.RECORDS,
                 record -> {
                     Siblings siblings = record.siblings();
                     Output out = new Output();

@@ -9,10 +9,10 @@ import java.util.Objects;
 /** Looks into an engine, for tests of what it runs on. */
 public final class Inside {
 
-    public static final String DRAIN = Drain.class.getName();
-    public static final long LOG_FACTOR = Backlog.LOG_FACTOR;
-    public static final long HEADROOM_BYTES = Room.HEADROOM_BYTES;
-    public static final long RECOVERED_AT_ONCE_BYTES = Recovery.MAX_BATCH_BYTES;
+    public static final String DRAIN = Flusher.class.getName();
+    public static final long LOG_FACTOR = FlushTrigger.LOG_FACTOR;
+    public static final long HEADROOM_BYTES = DiskSpaceGuard.HEADROOM_BYTES;
+    public static final long RECOVERED_AT_ONCE_BYTES = CommitLogReplay.MAX_BATCH_BYTES;
     public static final int MAX_BATCH_UPDATES = UpdateQueue.MAX_BATCH_UPDATES;
 
     /** The key of the shard's state in its table. */

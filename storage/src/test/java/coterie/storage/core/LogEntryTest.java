@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.storage.EngineProbe;
-import coterie.storage.Held;
+import coterie.storage.RecordLookup;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
 import coterie.storage.table.Row;
@@ -93,8 +93,8 @@ final class LogEntryTest {
 
     @Test
     void whatIsWrittenIsFormat1() {
-        Group group = new Group();
-        group.put(EngineProbe.key("k"), bytes("key"), null, Held.Missing.MISSING);
+        WriteBatch group = new WriteBatch();
+        group.put(EngineProbe.key("k"), bytes("key"), null, RecordLookup.Missing.MISSING);
         group.list(bytes("listed"), false);
         Output out = new Output();
         out.zeros(3);

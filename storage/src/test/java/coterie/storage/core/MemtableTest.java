@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.ring.Key;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
-import coterie.storage.Held;
+import coterie.storage.RecordLookup;
 import coterie.storage.StoredRecord;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.Output;
 import coterie.storage.table.Row;
-import coterie.storage.table.Table;
+import coterie.storage.table.ShardTable;
 import coterie.storage.version.Siblings;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -34,22 +34,22 @@ final class MemtableTest {
     private static final class Stored implements SortedTables.Transaction {
         private final List<String> rows = new ArrayList<>();
 
-        private static String name(Table table, byte[] key) {
-            return (table == Table.LISTING ? "l" : "") + (char) key[key.length - 1];
+        private static String name(ShardTable table, byte[] key) {
+            return (table == ShardTable.LISTING ? "l" : "") + (char) key[key.length - 1];
         }
 
         @Override
-        public void put(Table table, byte[] key, byte[] bytes, int from, int length) {
+        public void put(ShardTable table, byte[] key, byte[] bytes, int from, int length) {
             rows.add("+" + name(table, key));
         }
 
         @Override
-        public void remove(Table table, byte[] key) {
+        public void remove(ShardTable table, byte[] key) {
             rows.add("-" + name(table, key));
         }
 
         @Override
-        public void clear(Table table) {
+        public void clear(ShardTable table) {
             throw new UnsupportedOperationException();
         }
     }
@@ -61,7 +61,7 @@ final class MemtableTest {
                 Gen.longs(),
                 seed -> {
                     SplittableRandom random = new SplittableRandom(seed);
-                    Layers layers = new Layers(true, 0, new KeyedHash(seed));
+                    WriteBuffers layers = new WriteBuffers(true, 0, new KeyedHash(seed));
                     Map<String, @Nullable StoredRecord> model = new TreeMap<>();
                     for (int step = 0; step < STEPS; step++) {
                         String key = "k" + random.nextInt(KEYS);
@@ -81,7 +81,7 @@ final class MemtableTest {
 
     @Test
     void aKeyIsListedBeforeItsRecordIsStoredAndUntilItHasGoneWhereverAPieceEnds() {
-        Layers layers = new Layers(false, 0, new KeyedHash(1));
+        WriteBuffers layers = new WriteBuffers(false, 0, new KeyedHash(1));
         StoredRecord record = record(new SplittableRandom(1));
         put(layers, "c", record);
         put(layers, "b", record);
@@ -104,46 +104,49 @@ final class MemtableTest {
     void aPieceEndsSoonerAmongLargeRows() {
         Memtable memtable = new Memtable(new KeyedHash(1));
         for (int i = 0; i < 100; i++) {
-            memtable.put(Table.CELLS, bytes("small" + i), ByteBuffer.allocate(0));
+            memtable.put(ShardTable.CELLS, bytes("small" + i), ByteBuffer.allocate(0));
             memtable.put(
-                    Table.HINTS, bytes("large" + i), ByteBuffer.allocate(9 * Drain.PAGE_BYTES));
+                    ShardTable.HINTS,
+                    bytes("large" + i),
+                    ByteBuffer.allocate(9 * Flusher.PAGE_BYTES));
         }
         Memtable.Batch batch = memtable.batch();
 
-        assertThat(batch.endWithin(0, 20 * Drain.PAGE_BYTES)).isEqualTo(20);
-        assertThat(batch.endWithin(90, 20 * Drain.PAGE_BYTES)).isEqualTo(101);
-        assertThat(batch.endWithin(150, 20 * Drain.PAGE_BYTES)).isEqualTo(152);
-        assertThat(batch.endWithin(199, 20 * Drain.PAGE_BYTES)).isEqualTo(200);
+        assertThat(batch.endWithin(0, 20 * Flusher.PAGE_BYTES)).isEqualTo(20);
+        assertThat(batch.endWithin(90, 20 * Flusher.PAGE_BYTES)).isEqualTo(101);
+        assertThat(batch.endWithin(150, 20 * Flusher.PAGE_BYTES)).isEqualTo(152);
+        assertThat(batch.endWithin(199, 20 * Flusher.PAGE_BYTES)).isEqualTo(200);
     }
 
-    static void put(Layers layers, String key, @Nullable StoredRecord record) {
-        Held above = layers.synced().under(layers.unsynced()).get(bytes(key));
-        Held held = above == null ? Held.Missing.MISSING : above;
+    static void put(WriteBuffers layers, String key, @Nullable StoredRecord record) {
+        RecordLookup above = layers.synced().under(layers.unsynced()).get(bytes(key));
+        RecordLookup held = above == null ? RecordLookup.Missing.MISSING : above;
         layers.apply(() -> {
             layers.unsynced().list(KeyCodec.listingKeyOf(bytes(key)), record != null);
             layers.unsynced().put(Key.of("b", bytes(key)), bytes(key), record, held);
         });
     }
 
-    static void sync(Layers layers) {
+    static void sync(WriteBuffers layers) {
         layers.seal(LogEntry.encode(new Output(), layers.unsynced(), STATE), () -> {});
     }
 
-    private static void check(Layers layers, Map<String, @Nullable StoredRecord> model) {
-        Above above = layers.visible();
+    private static void check(WriteBuffers layers, Map<String, @Nullable StoredRecord> model) {
+        OverlayStack above = layers.visible();
         List<String> walked = new ArrayList<>();
-        above.keys(Table.RECORDS, bytes("k")).forEachRemaining(key -> walked.add(text(key)));
+        above.keys(ShardTable.RECORDS, bytes("k")).forEachRemaining(key -> walked.add(text(key)));
         assertThat(walked).containsExactlyElementsOf(model.keySet());
         int live = 0;
         for (Map.Entry<String, @Nullable StoredRecord> one : model.entrySet()) {
             StoredRecord record = one.getValue();
-            Held expected = record == null ? Held.Missing.MISSING : new Held.Found(record);
+            RecordLookup expected =
+                    record == null ? RecordLookup.Missing.MISSING : new RecordLookup.Found(record);
             assertThat(above.get(bytes(one.getKey()))).isEqualTo(expected);
-            assertThat(isThere(above.row(Table.RECORDS, bytes(one.getKey()))))
+            assertThat(isThere(above.row(ShardTable.RECORDS, bytes(one.getKey()))))
                     .isEqualTo(
                             isThere(
                                     above.row(
-                                            Table.LISTING,
+                                            ShardTable.LISTING,
                                             KeyCodec.listingKeyOf(bytes(one.getKey())))))
                     .isEqualTo(record != null);
             live += record == null ? 0 : 1;

@@ -31,7 +31,7 @@ final class PackedRowsTest {
     /** Keys of these are each other's prefixes, and differ in their signs and past eight bytes. */
     private static final byte[] DIGITS = {0, 0, 0, 1, -1};
 
-    private final PackedRows rows = new PackedRows(new Pack(), new KeyedHash(1));
+    private final PackedRows rows = new PackedRows(new RowArena(), new KeyedHash(1));
 
     @Test
     void pointReadsAndWalksShowEachKeysLastValueInTheUnsignedOrderOfTheKeys() {
@@ -40,7 +40,7 @@ final class PackedRowsTest {
                 Gen.longs(),
                 seed -> {
                     SplittableRandom random = new SplittableRandom(seed);
-                    Pack pack = new Pack();
+                    RowArena pack = new RowArena();
                     PackedRows packed = new PackedRows(pack, new KeyedHash(seed));
                     NavigableMap<String, Row> model = new TreeMap<>();
                     while (model.size() < 3 * KeyOrder.MAX_RECENT) {
@@ -76,7 +76,8 @@ final class PackedRowsTest {
 
     private static List<String> walked(PackedRows packed, byte[] from) {
         List<String> keys = new ArrayList<>();
-        new Merged(packed.order().keys(from)).forEachRemaining(key -> keys.add(HEX.formatHex(key)));
+        new MergingIterator(packed.order().keys(from))
+                .forEachRemaining(key -> keys.add(HEX.formatHex(key)));
         return keys;
     }
 
@@ -89,7 +90,7 @@ final class PackedRowsTest {
     }
 
     private static Row row(SplittableRandom random) {
-        byte[] value = new byte[random.nextInt(4 * Pack.SPARE_BYTES)];
+        byte[] value = new byte[random.nextInt(4 * RowArena.SPARE_BYTES)];
         random.nextBytes(value);
         return new Row(value);
     }
@@ -101,8 +102,8 @@ final class PackedRowsTest {
         assertThat(rows.put(key, ByteBuffer.allocate(100))).isFalse();
         assertThat(rows.put(key, ByteBuffer.allocate(1))).isTrue();
         assertThat(rows.put(key, null)).isTrue();
-        assertThat(rows.put(key, ByteBuffer.allocate(100 + Pack.SPARE_BYTES))).isTrue();
-        assertThat(rows.put(key, ByteBuffer.allocate(101 + Pack.SPARE_BYTES))).isFalse();
+        assertThat(rows.put(key, ByteBuffer.allocate(100 + RowArena.SPARE_BYTES))).isTrue();
+        assertThat(rows.put(key, ByteBuffer.allocate(101 + RowArena.SPARE_BYTES))).isFalse();
         assertThat(rows.size()).isOne();
     }
 

@@ -11,7 +11,7 @@ import coterie.storage.codec.HintCodec;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
-import coterie.storage.codec.OwedCodec;
+import coterie.storage.codec.PendingRepairCodec;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.codec.TreeCodec;
 import java.io.ByteArrayInputStream;
@@ -83,7 +83,7 @@ class StoredBytesFuzzTest {
                         .array(),
                 HintCodec::decodeRow);
         fuzz(new byte[] {0, 1, 'b', 0, 'k'}, KeyCodec::decodeListingKey);
-        fuzz(new byte[] {0, 1, 1, 'n', 0}, OwedCodec::decode);
+        fuzz(new byte[] {0, 1, 1, 'n', 0}, PendingRepairCodec::decode);
     }
 
     @Test

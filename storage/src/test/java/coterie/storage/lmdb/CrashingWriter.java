@@ -5,15 +5,15 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.Change;
+import coterie.storage.CommitStep;
 import coterie.storage.CoordinatedWrite;
-import coterie.storage.Held;
 import coterie.storage.HintScan;
-import coterie.storage.KeepWritten;
 import coterie.storage.Merge;
+import coterie.storage.RecordLookup;
 import coterie.storage.Scan;
 import coterie.storage.SharedRecord;
 import coterie.storage.Slot;
-import coterie.storage.Step;
+import coterie.storage.StoreWriteAsHint;
 import coterie.storage.Update;
 import coterie.storage.UpdateListener;
 import coterie.storage.UpdateOutcome;
@@ -89,7 +89,7 @@ final class CrashingWriter {
                         .withDurability(Durability.valueOf(args[2]), Duration.ofMillis(20));
         NodeId node = new NodeId("n1");
         ClusterId cluster = ClusterId.of(List.of(node), Shop.PARTITIONER.partitions());
-        DataFolder directory = DataFolder.open(Path.of(args[0]), cluster, node, settings);
+        DataDirectory directory = DataDirectory.open(Path.of(args[0]), cluster, node, settings);
         List<Runnable> starts = new ArrayList<>();
         for (int shard = 0; shard < 2; shard++) {
             ExecutorService mailbox = Executors.newSingleThreadExecutor();
@@ -172,7 +172,7 @@ final class CrashingWriter {
         engine.read(key, held -> write(key, held));
     }
 
-    private void write(Key key, Held held) {
+    private void write(Key key, RecordLookup held) {
         int choice = random.nextInt(100);
         Siblings siblings = held.siblings();
         CausalContext seen = choice < 20 ? CausalContext.EMPTY : siblings.context();
@@ -229,10 +229,11 @@ final class CrashingWriter {
                         }
                     }
                 };
-        List<Step> steps = new ArrayList<>(List.of(new Step(new Slot.Own(key), update, listener)));
+        List<CommitStep> steps =
+                new ArrayList<>(List.of(new CommitStep(new Slot.Own(key), update, listener)));
         if (update instanceof CoordinatedWrite write && isHinted(key.toString())) {
             Slot hint = new Slot.Hint(ABSENT, key);
-            steps.add(new Step(hint, new KeepWritten(write.value()), _ -> {}));
+            steps.add(new CommitStep(hint, new StoreWriteAsHint(write.value()), _ -> {}));
         }
         engine.update(steps);
     }

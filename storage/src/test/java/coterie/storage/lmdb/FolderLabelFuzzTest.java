@@ -17,9 +17,9 @@ class FolderLabelFuzzTest {
                 text -> {
                     List<String> lines =
                             new ArrayList<>(("coterie data folder\n" + text).lines().toList());
-                    lines.add(FolderLabel.checksum(lines));
-                    FolderLabel.parse(Path.of("data"), lines);
+                    lines.add(DirectoryLabel.checksum(lines));
+                    DirectoryLabel.parse(Path.of("data"), lines);
                 },
-                FolderRefusedException.class);
+                DirectoryRejectedException.class);
     }
 }

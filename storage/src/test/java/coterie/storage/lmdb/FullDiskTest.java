@@ -92,13 +92,13 @@ final class FullDiskTest {
                 assertThat(shop.update(Shop.key("k" + i), Shop.delete()))
                         .isInstanceOf(UpdateOutcome.Durable.class);
             }
-            assertThat(disk().resolve("shard").resolve(FolderSpace.FILE_NAME)).doesNotExist();
+            assertThat(disk().resolve("shard").resolve(DirectorySpace.FILE_NAME)).doesNotExist();
 
             Files.delete(disk().resolve("greedy-program"));
             Files.delete(other);
             assertThat(shop.update(Shop.key("again"), Shop.put(100_000)))
                     .isInstanceOf(UpdateOutcome.Durable.class);
-            assertThat(disk().resolve("shard").resolve(FolderSpace.FILE_NAME))
+            assertThat(disk().resolve("shard").resolve(DirectorySpace.FILE_NAME))
                     .hasSize(RESERVE_BYTES);
             assertThat(shop.engine.statistics().full()).isFalse();
         }

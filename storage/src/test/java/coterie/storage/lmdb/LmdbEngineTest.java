@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.Key;
 import coterie.storage.Change;
-import coterie.storage.Held;
 import coterie.storage.Listing;
 import coterie.storage.Page;
+import coterie.storage.RecordLookup;
 import coterie.storage.Scan;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.core.StorageSettings;
@@ -36,7 +36,7 @@ final class LmdbEngineTest {
     void whatWasWrittenIsReadAlsoAfterARestart() throws IOException {
         Key key = Shop.key("apple");
         try (Shop shop = open()) {
-            assertThat(shop.read(key)).isEqualTo(Held.Missing.MISSING);
+            assertThat(shop.read(key)).isEqualTo(RecordLookup.Missing.MISSING);
             assertThat(shop.update(key, Shop.put("red"))).isInstanceOf(UpdateOutcome.Durable.class);
             assertThat(textOf(shop.read(key))).isEqualTo("red");
         }
@@ -104,7 +104,7 @@ final class LmdbEngineTest {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    private static String textOf(Held held) {
+    private static String textOf(RecordLookup held) {
         Content content = (Content) held.siblings().values().getFirst().value();
         return new String(content.bytes(), StandardCharsets.UTF_8);
     }

@@ -12,7 +12,7 @@ import coterie.storage.codec.Output;
 import coterie.storage.core.Durability;
 import coterie.storage.core.Inside;
 import coterie.storage.core.StorageSettings;
-import coterie.storage.table.Table;
+import coterie.storage.table.ShardTable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -140,7 +140,7 @@ final class LmdbHarness implements EngineHarness {
         commitAll();
         Output out = new Output();
         KeyCodec.encodeRecordKey(out, PARTITIONER.of(key), key);
-        shard.tables().damage(Table.RECORDS, out.toBytes());
+        shard.tables().damage(ShardTable.RECORDS, out.toBytes());
     }
 
     @Override
@@ -148,7 +148,7 @@ final class LmdbHarness implements EngineHarness {
         commitAll();
         Output out = new Output();
         KeyCodec.encodeHintKey(out, target, key);
-        shard.tables().damage(Table.HINTS, out.toBytes());
+        shard.tables().damage(ShardTable.HINTS, out.toBytes());
     }
 
     @Override
@@ -156,7 +156,7 @@ final class LmdbHarness implements EngineHarness {
         commitAll();
         Output out = new Output();
         KeyCodec.encodeHintOrderKey(out, target, order);
-        shard.tables().damage(Table.HINT_ORDER, out.toBytes());
+        shard.tables().damage(ShardTable.HINT_ORDER, out.toBytes());
     }
 
     @Override
@@ -168,7 +168,7 @@ final class LmdbHarness implements EngineHarness {
         } else {
             KeyCodec.encodeRecordKey(out, partition, key);
         }
-        shard.tables().damage(Table.CELLS, out.toBytes());
+        shard.tables().damage(ShardTable.CELLS, out.toBytes());
     }
 
     @Override

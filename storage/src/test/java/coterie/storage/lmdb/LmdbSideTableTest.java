@@ -5,17 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.ring.ClusterId;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
+import coterie.storage.CommitStep;
 import coterie.storage.CoordinatedWrite;
-import coterie.storage.Delivered;
-import coterie.storage.Expected;
-import coterie.storage.Held;
+import coterie.storage.ExpectedVersion;
 import coterie.storage.HintScan;
-import coterie.storage.KeepWritten;
-import coterie.storage.Owed;
-import coterie.storage.OwedChange;
 import coterie.storage.Page;
+import coterie.storage.PendingRepair;
+import coterie.storage.PendingRepairChange;
+import coterie.storage.RecordLookup;
+import coterie.storage.RemoveDeliveredHint;
 import coterie.storage.Slot;
-import coterie.storage.Step;
+import coterie.storage.StoreWriteAsHint;
 import coterie.storage.StoredRecord;
 import coterie.storage.TombstoneScan;
 import coterie.storage.Update;
@@ -24,7 +24,7 @@ import coterie.storage.core.Durability;
 import coterie.storage.core.Engine;
 import coterie.storage.core.Inside;
 import coterie.storage.core.StorageSettings;
-import coterie.storage.table.Table;
+import coterie.storage.table.ShardTable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -42,8 +42,8 @@ final class LmdbSideTableTest {
     private static final NodeId N2 = new NodeId("n2");
     private static final Key KEY = Shop.key("apple");
     private static final Slot.Hint HINT = new Slot.Hint(N2, KEY);
-    private static final Owed OWED =
-            new Owed(Shop.PARTITIONER.of(KEY), N2, Owed.Reason.MISSED_HINT);
+    private static final PendingRepair OWED =
+            new PendingRepair(Shop.PARTITIONER.of(KEY), N2, PendingRepair.Reason.MISSED_HINT);
 
     @TempDir Path directory;
 
@@ -57,14 +57,14 @@ final class LmdbSideTableTest {
         return outcome.join();
     }
 
-    private static void change(Shop shop, OwedChange change) {
+    private static void change(Shop shop, PendingRepairChange change) {
         CompletableFuture<Boolean> durable = new CompletableFuture<>();
         shop.engine.change(change, () -> durable.complete(true));
         durable.join();
     }
 
-    private static Held readWithHints(Shop shop) {
-        CompletableFuture<Held> held = new CompletableFuture<>();
+    private static RecordLookup readWithHints(Shop shop) {
+        CompletableFuture<RecordLookup> held = new CompletableFuture<>();
         shop.engine.readWithHints(KEY, held::complete);
         return held.join();
     }
@@ -88,13 +88,13 @@ final class LmdbSideTableTest {
         try (Shop shop = open(hourly)) {
             update(shop, HINT, Shop.put("red"));
             assertThat(readWithHints(shop).siblings().values()).hasSize(1);
-            assertThat(shop.read(KEY)).isEqualTo(Held.Missing.MISSING);
+            assertThat(shop.read(KEY)).isEqualTo(RecordLookup.Missing.MISSING);
             assertThat(hints(shop)).isEmpty();
         }
         try (Shop shop = open(hourly)) {
             StoredRecord kept = hints(shop).getFirst().hint().record();
-            update(shop, HINT, new Delivered(Expected.of(KEY, kept)));
-            assertThat(readWithHints(shop)).isEqualTo(Held.Missing.MISSING);
+            update(shop, HINT, new RemoveDeliveredHint(ExpectedVersion.of(KEY, kept)));
+            assertThat(readWithHints(shop)).isEqualTo(RecordLookup.Missing.MISSING);
         }
         try (Shop shop = open(hourly)) {
             assertThat(hints(shop)).isEmpty();
@@ -109,8 +109,8 @@ final class LmdbSideTableTest {
             CompletableFuture<UpdateOutcome> ended = new CompletableFuture<>();
             shop.engine.update(
                     List.of(
-                            new Step(new Slot.Own(KEY), write, ended::complete),
-                            new Step(HINT, new KeepWritten(write.value()), _ -> {})));
+                            new CommitStep(new Slot.Own(KEY), write, ended::complete),
+                            new CommitStep(HINT, new StoreWriteAsHint(write.value()), _ -> {})));
             ended.join();
             assertThat(readWithHints(shop)).isEqualTo(shop.read(KEY));
         }
@@ -121,21 +121,21 @@ final class LmdbSideTableTest {
         long noted;
         long order;
         try (Shop shop = open(SETTINGS)) {
-            change(shop, new OwedChange.AcknowledgeStart(List.of()));
+            change(shop, new PendingRepairChange.AcknowledgeStart(List.of()));
             update(shop, HINT, Shop.put("red"));
             order = hints(shop).getFirst().hint().order();
             shop.update(Shop.key("pear"), Shop.put("x"));
             shop.update(KEY, Shop.delete());
-            change(shop, new OwedChange.Note(OWED));
+            change(shop, new PendingRepairChange.Note(OWED));
             noted = Objects.requireNonNull(shop.engine.owed().get(OWED));
             assertThat(shop.engine.startedEmpty()).isFalse();
-            shop.shard.tables().damage(Table.SHARD, Inside.STATE_KEY);
+            shop.shard.tables().damage(ShardTable.SHARD, Inside.STATE_KEY);
             shop.shard.abandon();
         }
         try (Shop shop = open(SETTINGS)) {
             assertThat(shop.engine.startedEmpty()).isTrue();
             long tombstone = tombstones(shop).getFirst().commit();
-            change(shop, new OwedChange.Note(OWED));
+            change(shop, new PendingRepairChange.Note(OWED));
             assertThat(shop.engine.owed().get(OWED)).isGreaterThan(Math.max(noted, tombstone));
             Key other = Shop.key("pear");
             update(shop, new Slot.Hint(N2, other), Shop.put("x"));
@@ -149,7 +149,8 @@ final class LmdbSideTableTest {
         NodeId node = new NodeId("n1");
         ClusterId cluster = ClusterId.of(List.of(node), Shop.PARTITIONER.partitions());
         StorageSettings two = StorageSettings.defaults(2).withReserveBytes(0).withHintBytes(4_000);
-        try (DataFolder data = DataFolder.open(directory.resolve("data"), cluster, node, two)) {
+        try (DataDirectory data =
+                DataDirectory.open(directory.resolve("data"), cluster, node, two)) {
             Engine engine = data.openShard(0, Shop.PARTITIONER, Runnable::run);
             assertThat(updated(engine, Shop.put(1_000))).isInstanceOf(UpdateOutcome.Durable.class);
             assertThat(updated(engine, Shop.put(1_000)))

@@ -2,7 +2,7 @@ package coterie.storage.lmdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.storage.Held;
+import coterie.storage.RecordLookup;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.core.Inside;
 import coterie.storage.core.StorageSettings;
@@ -126,7 +126,7 @@ final class LogLimitsTest {
         try (Shop shop = new Shop(copy, larger, new Random(2))) {
             assertThat(acknowledged)
                     .hasSizeGreaterThan(100)
-                    .allMatch(name -> shop.read(Shop.key(name)) instanceof Held.Found);
+                    .allMatch(name -> shop.read(Shop.key(name)) instanceof RecordLookup.Found);
             assertThat(shop.engine.statistics().damagedRecords()).isZero();
         }
     }

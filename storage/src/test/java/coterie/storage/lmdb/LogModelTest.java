@@ -6,14 +6,14 @@ import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
-import coterie.storage.Held;
 import coterie.storage.Listing;
 import coterie.storage.Page;
+import coterie.storage.RecordLookup;
 import coterie.storage.Scan;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.core.Inside;
 import coterie.storage.core.StorageSettings;
-import coterie.storage.core.TreeUpkeep;
+import coterie.storage.core.TreeUpdater;
 import coterie.storage.merkle.Rehash;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeShape;
@@ -170,7 +170,7 @@ final class LogModelTest {
             return new String(key.bytes(), StandardCharsets.UTF_8);
         }
 
-        private static void note(Map<String, String> map, String name, Held held) {
+        private static void note(Map<String, String> map, String name, RecordLookup held) {
             for (var sibling : held.siblings().values()) {
                 if (sibling.value() instanceof Content content) {
                     map.merge(
@@ -217,9 +217,9 @@ final class LogModelTest {
             } while (step.join().untrusted() > 0);
             CompletableFuture<TreeView> view = new CompletableFuture<>();
             shop.engine.tree(TreeQuery.root(partition, 1), view::complete);
-            TreeUpkeep expected = new TreeUpkeep(Shop.PARTITIONER, true);
+            TreeUpdater expected = new TreeUpdater(Shop.PARTITIONER, true);
             for (Scan.Entry entry : entries) {
-                Held.Found found = (Held.Found) entry.held();
+                RecordLookup.Found found = (RecordLookup.Found) entry.held();
                 expected.changed(entry.key(), null, false, found.record());
             }
             assertThat(view.join().trusted()).isTrue();

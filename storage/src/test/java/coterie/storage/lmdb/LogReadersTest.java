@@ -5,15 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.Change;
-import coterie.storage.Delivered;
-import coterie.storage.Expected;
-import coterie.storage.Held;
-import coterie.storage.KeepHint;
+import coterie.storage.ExpectedVersion;
 import coterie.storage.Listing;
 import coterie.storage.Merge;
+import coterie.storage.RecordLookup;
+import coterie.storage.RemoveDeliveredHint;
 import coterie.storage.Scan;
 import coterie.storage.SharedRecord;
 import coterie.storage.Slot;
+import coterie.storage.StoreHint;
 import coterie.storage.StoredRecord;
 import coterie.storage.Update;
 import coterie.storage.UpdateListener;
@@ -53,7 +53,7 @@ final class LogReadersTest {
         return new Content("a/b", ByteBuffer.allocate(Long.BYTES).putLong(number).array());
     }
 
-    private static long numberIn(Held held) {
+    private static long numberIn(RecordLookup held) {
         assertThat(held.siblings().values()).hasSize(1);
         Content content = (Content) held.siblings().values().getFirst().value();
         return ByteBuffer.wrap(content.bytes()).getLong();
@@ -129,7 +129,7 @@ final class LogReadersTest {
                 StoredRecord kept = ((Change.Store) update(shop, slot, keep(siblings))).record();
                 present.set(key);
                 update(shop, new Slot.Own(key), new Merge(new SharedRecord(siblings, 3), false));
-                update(shop, slot, new Delivered(Expected.of(key, kept)));
+                update(shop, slot, new RemoveDeliveredHint(ExpectedVersion.of(key, kept)));
                 Inside.wantDrain(shop.engine);
             }
             done.set(true);
@@ -144,8 +144,8 @@ final class LogReadersTest {
                 List.of(new Sibling(dot, 1_000, number(incarnation))));
     }
 
-    private static KeepHint keep(Siblings siblings) {
-        return new KeepHint(new SharedRecord(siblings, 3), true);
+    private static StoreHint keep(Siblings siblings) {
+        return new StoreHint(new SharedRecord(siblings, 3), true);
     }
 
     private static Change update(Shop shop, Slot slot, Update update) {
@@ -162,7 +162,7 @@ final class LogReadersTest {
         while (!done.get()) {
             Key key = present.get();
             if (key != null) {
-                CompletableFuture<Held> held = new CompletableFuture<>();
+                CompletableFuture<RecordLookup> held = new CompletableFuture<>();
                 shop.engine.readWithHints(key, held::complete);
                 assertThat(held.join().siblings().values()).as("%s", key).hasSize(1);
                 reads++;

@@ -7,15 +7,15 @@ import coterie.ring.PartitionId;
 import coterie.storage.Cell;
 import coterie.storage.CellListener;
 import coterie.storage.CellUpdate;
-import coterie.storage.Held;
-import coterie.storage.OwedChange;
+import coterie.storage.PendingRepairChange;
+import coterie.storage.RecordLookup;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.core.Inside;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.log.CommitLog;
 import coterie.storage.log.Tail;
-import coterie.storage.table.Table;
+import coterie.storage.table.ShardTable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,8 +58,8 @@ final class LogReplayTest {
     }
 
     private static boolean isThere(Shop shop, String name) {
-        Held held = shop.read(Shop.key(name));
-        return held instanceof Held.Found && held.siblings().values().size() == 1;
+        RecordLookup held = shop.read(Shop.key(name));
+        return held instanceof RecordLookup.Found && held.siblings().values().size() == 1;
     }
 
     private void copyShard() throws IOException {
@@ -174,7 +174,7 @@ final class LogReplayTest {
     private static void acknowledgeStart(Shop shop) {
         CompletableFuture<Boolean> durable = new CompletableFuture<>();
         shop.engine.change(
-                new OwedChange.AcknowledgeStart(List.of()), () -> durable.complete(true));
+                new PendingRepairChange.AcknowledgeStart(List.of()), () -> durable.complete(true));
         assertThat(durable.join()).isTrue();
     }
 
@@ -185,7 +185,7 @@ final class LogReplayTest {
         }
         threeWritesAndACrash();
         try (LmdbTables tables = LmdbTables.open(shard(), SETTINGS)) {
-            tables.damage(Table.SHARD, Inside.STATE_KEY);
+            tables.damage(ShardTable.SHARD, Inside.STATE_KEY);
         }
         try (Shop shop = open(shard())) {
             assertThat(shop.engine.startedEmpty()).isTrue();

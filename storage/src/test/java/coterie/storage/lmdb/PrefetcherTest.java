@@ -3,15 +3,15 @@ package coterie.storage.lmdb;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.Key;
-import coterie.storage.Held;
+import coterie.storage.RecordLookup;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.RecordCodec;
-import coterie.storage.core.Host.Lookup;
+import coterie.storage.core.EngineRuntime.Lookup;
 import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.core.StorageSettings;
-import coterie.storage.table.Table;
+import coterie.storage.table.ShardTable;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -37,7 +37,7 @@ class PrefetcherTest {
     private Prefetcher prefetcher;
     private volatile boolean onDisk = true;
     private final LinkedBlockingQueue<Runnable> mailbox = new LinkedBlockingQueue<>();
-    private final List<Held> answers = new ArrayList<>();
+    private final List<RecordLookup> answers = new ArrayList<>();
 
     @BeforeEach
     void openAShardWithOneRecordOfSeveralPages() throws Exception {
@@ -64,12 +64,13 @@ class PrefetcherTest {
         return KeyCodec.recordKey(Shop.PARTITIONER.of(key), key);
     }
 
-    private Held stored() {
+    private RecordLookup stored() {
         LmdbView view = tables.view(Reader.MAILBOX);
         view.open();
         try {
-            ByteBuffer stored = Objects.requireNonNull(view.get(Table.RECORDS, recordKey(KEY)));
-            return new Held.Found(RecordCodec.decode(stored));
+            ByteBuffer stored =
+                    Objects.requireNonNull(view.get(ShardTable.RECORDS, recordKey(KEY)));
+            return new RecordLookup.Found(RecordCodec.decode(stored));
         } catch (MalformedException e) {
             throw new AssertionError(e);
         } finally {
@@ -77,18 +78,18 @@ class PrefetcherTest {
         }
     }
 
-    private void read(Supplier<Held> read) {
+    private void read(Supplier<RecordLookup> read) {
         prefetcher.read(
-                new Lookup<>(Table.RECORDS, KEY, read, held -> held.siblings().sizeBytes()),
+                new Lookup<>(ShardTable.RECORDS, KEY, read, held -> held.siblings().sizeBytes()),
                 answers::add);
     }
 
-    private static Held slow() {
+    private static RecordLookup slow() {
         long begun = System.nanoTime();
         while (System.nanoTime() - begun < Prefetcher.SLOW_NANOS) {
             Thread.onSpinWait();
         }
-        return Held.Missing.MISSING;
+        return RecordLookup.Missing.MISSING;
     }
 
     private void becomeWary() {
@@ -202,10 +203,10 @@ class PrefetcherTest {
         int most = Prefetcher.THREADS + Prefetcher.MAX_WAITING;
         tables.whileNobodyReads(() -> {
             for (int i = 0; i < most; i++) {
-                read(() -> Held.Missing.MISSING);
+                read(() -> RecordLookup.Missing.MISSING);
             }
             assertThat(answers).isEmpty();
-            read(() -> Held.Missing.MISSING);
+            read(() -> RecordLookup.Missing.MISSING);
             assertThat(answers).hasSize(1);
             assertThat(mailbox).isEmpty();
         });

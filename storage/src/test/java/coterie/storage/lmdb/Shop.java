@@ -3,7 +3,7 @@ package coterie.storage.lmdb;
 import coterie.ring.Key;
 import coterie.ring.Partitioner;
 import coterie.storage.CoordinatedWrite;
-import coterie.storage.Held;
+import coterie.storage.RecordLookup;
 import coterie.storage.SiblingLimits;
 import coterie.storage.TableScan;
 import coterie.storage.Update;
@@ -85,7 +85,7 @@ final class Shop implements AutoCloseable {
         return begin(key, update).join();
     }
 
-    Held read(Key key) {
+    RecordLookup read(Key key) {
         return ask(answer -> engine.read(key, answer));
     }
 

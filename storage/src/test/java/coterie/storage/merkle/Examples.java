@@ -87,7 +87,7 @@ final class Examples {
     }
 
     /** What some record of the key counts for. */
-    static Counted counted(Key key, SplittableGenerator random) {
-        return Counted.of(key, siblings().from(random), random.nextInt(1, 4));
+    static TreeContribution counted(Key key, SplittableGenerator random) {
+        return TreeContribution.of(key, siblings().from(random), random.nextInt(1, 4));
     }
 }

@@ -26,7 +26,7 @@ class ForestTest {
 
     /** A store of versions and its forest, which hears of every change. */
     private static final class Model {
-        private final Map<Key, Counted> records = new TreeMap<>();
+        private final Map<Key, TreeContribution> records = new TreeMap<>();
         private final Forest forest = new Forest(FLAT, true);
         private final SplittableRandom random;
 
@@ -41,8 +41,8 @@ class ForestTest {
             }
         }
 
-        void change(Key key, @Nullable Counted after) {
-            Counted before = after == null ? records.remove(key) : records.put(key, after);
+        void change(Key key, @Nullable TreeContribution after) {
+            TreeContribution before = after == null ? records.remove(key) : records.put(key, after);
             forest.apply(new RecordChange(PARTITION, key, before, after, false));
         }
 
@@ -105,7 +105,7 @@ class ForestTest {
                     }
                 } else {
                     assertThat(view.children()).isEmpty();
-                    for (Map.Entry<Key, Counted> entry : model.records.entrySet()) {
+                    for (Map.Entry<Key, TreeContribution> entry : model.records.entrySet()) {
                         boolean counts = entry.getValue().copies() >= copies;
                         if (counts && FLAT.leafOf(entry.getKey().hash()) == index) {
                             sum = sum.plus(entry.getValue().digest());

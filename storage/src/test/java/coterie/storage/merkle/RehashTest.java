@@ -26,7 +26,7 @@ class RehashTest {
 
     /** A store with damage that may not yet have been met, and its forest. */
     private static final class Store {
-        private final TreeMap<Key, Counted> records = new TreeMap<>(ORDER);
+        private final TreeMap<Key, TreeContribution> records = new TreeMap<>(ORDER);
         private final TreeSet<Key> damaged = new TreeSet<>(ORDER);
         private final SplittableRandom random;
         private final Forest forest;
@@ -44,8 +44,8 @@ class RehashTest {
         void change() {
             Key key = KEYS.get(random.nextInt(KEYS.size()));
             boolean wasDamaged = damaged.remove(key);
-            Counted after = random.nextInt(4) == 0 ? null : Examples.counted(key, random);
-            Counted before = after == null ? records.remove(key) : records.put(key, after);
+            TreeContribution after = random.nextInt(4) == 0 ? null : Examples.counted(key, random);
+            TreeContribution before = after == null ? records.remove(key) : records.put(key, after);
             forest.apply(
                     new RecordChange(
                             PARTITION, key, wasDamaged ? null : before, after, wasDamaged));
@@ -71,13 +71,13 @@ class RehashTest {
 
         /** One step; false if there was nothing to do. */
         boolean rehash(int first, int last, int most) {
-            Stretch stretch = forest.next(PARTITION, first, last);
+            LeafRange stretch = forest.next(PARTITION, first, last);
             if (stretch == null) {
                 return false;
             }
             stretches++;
             int left = most;
-            for (Map.Entry<Key, Counted> entry : records.entrySet()) {
+            for (Map.Entry<Key, TreeContribution> entry : records.entrySet()) {
                 Key key = entry.getKey();
                 Key after = stretch.after();
                 boolean behind = after != null && ORDER.compare(key, after) <= 0;
@@ -87,7 +87,7 @@ class RehashTest {
                 if (left-- == 0) {
                     return true;
                 }
-                Counted counted = damaged.contains(key) ? null : entry.getValue();
+                TreeContribution counted = damaged.contains(key) ? null : entry.getValue();
                 forest.count(PARTITION, stretch, key, counted);
             }
             forest.end(PARTITION, stretch);
@@ -195,7 +195,7 @@ class RehashTest {
         PartitionTrees trees = new PartitionTrees(Examples.DEEP, Examples.FIRST, false);
         TreeSet<Key> keys = new TreeSet<>(ORDER);
         keys.addAll(Examples.keysOfFirst(PartitionTrees.MAX_LEFT_OUT + 1));
-        Stretch stretch = trees.next(0, Examples.DEEP.leaves() - 1);
+        LeafRange stretch = trees.next(0, Examples.DEEP.leaves() - 1);
         assertThat(stretch).isNotNull();
         for (Key key : keys) {
             trees.count(stretch, key, null);

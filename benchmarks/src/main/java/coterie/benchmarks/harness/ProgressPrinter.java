@@ -1,0 +1,36 @@
+package coterie.benchmarks.harness;
+
+import static coterie.benchmarks.harness.Formats.format;
+
+import java.io.PrintWriter;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+
+/** Prints progress messages, and flushes each at once. */
+public final class ProgressPrinter {
+    private final PrintWriter out;
+
+    public ProgressPrinter(PrintWriter out) {
+        this.out = out;
+    }
+
+    /** Announces a run. */
+    public void begins(String name, int run, int runs) {
+        line(format("run %d of %d: %s", run, runs, name));
+    }
+
+    /** Returns a task that prints the message on every {@code calls}th call. */
+    public Runnable every(int calls, Supplier<String> message) {
+        AtomicInteger called = new AtomicInteger();
+        return () -> {
+            if (called.incrementAndGet() % calls == 0) {
+                line(message.get());
+            }
+        };
+    }
+
+    public void line(String text) {
+        out.println(text);
+        out.flush();
+    }
+}

@@ -1,0 +1,51 @@
+package coterie.benchmarks.repair;
+
+import coterie.ring.Key;
+import coterie.storage.StoredRecord;
+import coterie.storage.codec.Output;
+import coterie.storage.codec.RecordCodec;
+import coterie.storage.version.Actor;
+import coterie.storage.version.CausalContext;
+import coterie.storage.version.Content;
+import coterie.storage.version.Dot;
+import coterie.storage.version.Sibling;
+import coterie.storage.version.Siblings;
+import java.nio.charset.StandardCharsets;
+import java.util.Locale;
+
+/**
+ * One version of a key with a single writer. Each version supersedes the previous one.
+ *
+ * @param version from 1
+ */
+record KeyVersion(Key key, Siblings siblings, int version) {
+
+    private static final long INCARNATION = 0x5EED_0F_AC70125L;
+    private static final long WRITTEN_AT_MILLIS = 1_795_000_000_000L;
+
+    /** How far apart the versions of the keys are counted, so that no two share a dot. */
+    private static final long MAX_KEYS = 1L << 32;
+
+    /**
+     * A version of the key of a number.
+     *
+     * @param valueBytes length of its value
+     */
+    static KeyVersion of(int key, int version, int valueBytes) {
+        Actor actor = new Actor(INCARNATION, key + 1L);
+        Siblings siblings = Siblings.NONE;
+        Dot dot = new Dot(actor, key + 1L + (version - 1) * MAX_KEYS);
+        Content value = new Content("application/octet-stream", new byte[valueBytes]);
+        siblings = siblings.write(CausalContext.EMPTY, new Sibling(dot, WRITTEN_AT_MILLIS, value));
+        byte[] name =
+                String.format(Locale.ROOT, "user%012d", key).getBytes(StandardCharsets.US_ASCII);
+        return new KeyVersion(Key.of("bench", name), siblings, version);
+    }
+
+    /** How long its record is, as it is stored. */
+    long bytes() {
+        Output out = new Output();
+        RecordCodec.encode(out, new StoredRecord(siblings, TwoReplicas.COPIES, null, true));
+        return out.toBytes().length;
+    }
+}

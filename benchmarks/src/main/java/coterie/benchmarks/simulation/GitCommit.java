@@ -1,0 +1,69 @@
+package coterie.benchmarks.simulation;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/** Asks git for the commit from which this build was made. */
+public final class GitCommit {
+
+    private static final String UNKNOWN = "unknown";
+    private static final long TIMEOUT_SECONDS = 5;
+
+    private GitCommit() {}
+
+    /**
+     * Its abbreviated id, with {@code -dirty} where anything but the documentation has been changed
+     * since (which holds what benchmarks wrote); {@code unknown} outside of git.
+     */
+    public static String current() throws InterruptedException {
+        Path place =
+                Path.of(
+                        GitCommit.class
+                                .getProtectionDomain()
+                                .getCodeSource()
+                                .getLocation()
+                                .getPath());
+        Path dir = place.getParent();
+        return dir == null ? UNKNOWN : at(dir);
+    }
+
+    /** That of the work tree which the directory is in. */
+    static String at(Path dir) throws InterruptedException {
+        try {
+            Told id = git(dir, "rev-parse", "--short=12", "HEAD");
+            if (id.status() != 0) {
+                return UNKNOWN;
+            }
+            Told changed =
+                    git(dir, "diff", "--quiet", "HEAD", "--", ":(top)", ":(top,exclude)docs");
+            return changed.status() == 0 ? id.text() : id.text() + "-dirty";
+        } catch (IOException noGit) {
+            return UNKNOWN;
+        }
+    }
+
+    private record Told(int status, String text) {}
+
+    private static Told git(Path dir, String... arguments)
+            throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(List.of("git"));
+        command.addAll(List.of(arguments));
+        Process git =
+                new ProcessBuilder(command)
+                        .directory(dir.toFile())
+                        .redirectError(ProcessBuilder.Redirect.DISCARD)
+                        .start();
+        git.getOutputStream().close();
+        String text =
+                new String(git.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+        if (!git.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+            git.destroyForcibly();
+            throw new IOException("git does not answer");
+        }
+        return new Told(git.exitValue(), text);
+    }
+}

@@ -1,0 +1,75 @@
+package coterie.benchmarks.peers;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.benchmarks.load.ClientOperation;
+import coterie.benchmarks.load.PayloadGenerator;
+import coterie.benchmarks.load.ServerResponse;
+import coterie.benchmarks.load.WireProtocol;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+
+/**
+ * A rejection or an absent value must never count as another store's success, however its bytes are
+ * cut.
+ */
+class ClientCodecsTest {
+    private static final PayloadGenerator VALUES =
+            new PayloadGenerator(100, new SplittableRandom(1));
+    private static final String VALUE = "v".repeat(VALUES.length());
+    private static final ClientOperation READ = ClientOperation.read(1);
+    private static final ClientOperation WRITE = ClientOperation.write(1, null);
+
+    private static void answers(
+            WireProtocol.ClientCodec conversation,
+            ClientOperation operation,
+            String said,
+            int status)
+            throws IOException {
+        byte[] bytes = said.getBytes(ISO_8859_1);
+        for (int cut = 0; cut < bytes.length; cut++) {
+            conversation.encode(operation, ByteBuffer.allocate(1_024));
+            assertThat(conversation.decode(ByteBuffer.wrap(bytes, 0, cut))).isNull();
+            assertThat(conversation.decode(ByteBuffer.wrap(bytes, cut, bytes.length - cut)))
+                    .extracting(ServerResponse::status)
+                    .isEqualTo(status);
+        }
+    }
+
+    @Test
+    void redisHasWrittenOnceAReplicaHas() throws IOException {
+        RespClientCodec redis = new RespClientCodec(VALUES);
+        answers(redis, READ, "$100\r\n" + VALUE + "\r\n", 200);
+        answers(redis, READ, "$-1\r\n", 404);
+        answers(redis, WRITE, "+OK\r\n:2\r\n", 204);
+        answers(redis, WRITE, "+OK\r\n:0\r\n", 503);
+    }
+
+    @Test
+    void etcdHasAnsweredOnceItsTrailersFollowAMessage() throws IOException {
+        GrpcClientCodec etcd = new GrpcClientCodec(VALUES);
+        String trailers = "\0\0\0\1\5\0\0\0\1";
+        String empty = "\0\0\5\0\0\0\0\0\1xxxxx" + trailers;
+        answers(etcd, READ, "\0\0\151\0\0\0\0\0\1xxxxx" + VALUE + trailers, 200);
+        answers(etcd, READ, empty, 404);
+        answers(etcd, WRITE, empty, 204);
+        answers(etcd, WRITE, trailers, 503);
+    }
+
+    @Test
+    void cassandraHasFailedWhereItSendsAnError() throws IOException {
+        CqlClientCodec cassandra =
+                new CqlClientCodec(
+                        VALUES,
+                        new CqlClientCodec.Statements(
+                                ByteBuffer.allocate(2), ByteBuffer.allocate(2)));
+        String empty = "\204\0\0\0\10\0\0\0\4xxxx";
+        answers(cassandra, READ, "\204\0\0\0\10\0\0\0\150xxxx" + VALUE, 200);
+        answers(cassandra, READ, empty, 404);
+        answers(cassandra, WRITE, empty, 204);
+        answers(cassandra, WRITE, "\204\0\0\0\0\0\0\0\4xxxx", 503);
+    }
+}

@@ -1,0 +1,106 @@
+package coterie.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.Charset;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Extracts the exact bytes of the values embedded in the API's JSON documents. */
+final class DocumentCodec {
+
+    /**
+     * A value may be longer, and a level deeper within a document, than Jackson takes by default.
+     */
+    static final ObjectMapper JSON =
+            new ObjectMapper(
+                    JsonFactory.builder()
+                            .streamReadConstraints(
+                                    StreamReadConstraints.builder()
+                                            .maxStringLength(Integer.MAX_VALUE)
+                                            .maxNestingDepth(2_000)
+                                            .build())
+                            .build());
+
+    private static final Pattern CHARSET =
+            Pattern.compile("(?i);\\s*charset\\s*=\\s*\"?([^;\"\\s]+)");
+
+    private DocumentCodec() {}
+
+    /** A key as it stands in a document. */
+    static String key(String key) {
+        return key.replace("%", "%25");
+    }
+
+    /** The entries of a document's one array, such as its siblings. Their keys are left empty. */
+    static List<Versioned<byte[]>> entries(byte[] document) {
+        List<Versioned<byte[]>> entries = new ArrayList<>();
+        try (JsonParser parser = JSON.createParser(document)) {
+            for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
+                if (token == JsonToken.START_OBJECT
+                        && parser.getParsingContext().getParent().inArray()) {
+                    entries.add(entry(parser, document));
+                }
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (IllegalArgumentException | UnsupportedOperationException e) {
+            throw new UncheckedIOException(
+                    new IOException(
+                            "the charset of a value is not supported: " + e.getMessage(), e));
+        }
+        return entries;
+    }
+
+    private static Versioned<byte[]> entry(JsonParser parser, byte[] document) throws IOException {
+        byte[] value = null;
+        String version = null;
+        String type = "";
+        while (parser.nextToken() == JsonToken.FIELD_NAME) {
+            String name = parser.currentName();
+            parser.nextToken();
+            switch (name) {
+                case "version" -> version = parser.getText();
+                case "contentType" -> type = parser.getText();
+                case "base64" -> value = parser.getBinaryValue();
+                case "text" -> {
+                    Matcher charset = CHARSET.matcher(type);
+                    value =
+                            parser.getText()
+                                    .getBytes(
+                                            charset.find()
+                                                    ? Charset.forName(charset.group(1))
+                                                    : UTF_8);
+                }
+                case "json" -> value = embedded(parser, document);
+                default -> parser.skipChildren();
+            }
+        }
+        return new Versioned<>("", Optional.ofNullable(value), version);
+    }
+
+    /** With the blanks around it, which are the value's. */
+    private static byte[] embedded(JsonParser parser, byte[] document) throws IOException {
+        int from = (int) parser.currentTokenLocation().getByteOffset();
+        parser.skipChildren().finishToken();
+        int to = (int) parser.currentLocation().getByteOffset();
+        while (document[from - 1] != ':') {
+            from--;
+        }
+        while (to < document.length && document[to] != '}' && document[to] != ',') {
+            to++;
+        }
+        return Arrays.copyOfRange(document, from, to);
+    }
+}

@@ -1,0 +1,52 @@
+package coterie.consensus.member;
+
+import coterie.consensus.Effects;
+import coterie.consensus.LogMessage;
+import coterie.consensus.LogNotification;
+import coterie.consensus.LogState;
+import coterie.ring.NodeId;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Collects the effects of one input. */
+public final class EffectsBuilder {
+
+    private final long nowNanos;
+    private final List<LogState.Write> persist = new ArrayList<>();
+    private final List<Effects.Send> sends = new ArrayList<>();
+    private final List<LogNotification> notices = new ArrayList<>();
+    private final List<Enum<?>> events = new ArrayList<>();
+
+    public EffectsBuilder(long nowNanos) {
+        this.nowNanos = nowNanos;
+    }
+
+    /** When it is. */
+    public long nowNanos() {
+        return nowNanos;
+    }
+
+    public void persist(StateWrite record) {
+        persist.add(record);
+    }
+
+    public void send(NodeId to, LogMessage message) {
+        sends.add(new Effects.Send(to, message));
+    }
+
+    public void send(Iterable<NodeId> nodes, LogMessage message) {
+        nodes.forEach(node -> send(node, message));
+    }
+
+    public void tell(LogNotification notice) {
+        notices.add(notice);
+    }
+
+    public void mark(LogEvent event) {
+        events.add(event);
+    }
+
+    public Effects effects() {
+        return new Effects(persist, new Effects.Then(sends, notices, events));
+    }
+}

@@ -1,0 +1,24 @@
+package coterie.consensus.member;
+
+import coterie.consensus.Generation;
+import coterie.consensus.ProposalId;
+import coterie.ring.NodeId;
+import java.util.random.RandomGenerator;
+
+/** The identity and components of a member that its {@link Voter} uses. */
+public record VoterContext(
+        NodeId self,
+        Generation generation,
+        long incarnation,
+        Log log,
+        Learner learner,
+        Enrolment enrolment,
+        PendingProposals proposals,
+        ElectionTimer leadership,
+        LogSettings settings,
+        RandomGenerator random) {
+    /** A name for a proposal that is born now. */
+    public ProposalId nextId() {
+        return new ProposalId(self, random.nextLong(), log.next().plus(-1));
+    }
+}

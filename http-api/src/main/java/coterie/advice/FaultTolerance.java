@@ -1,0 +1,47 @@
+package coterie.advice;
+
+import coterie.replication.api.BucketProperties;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** The failures that a setting of N, R and W tolerates. */
+public record FaultTolerance(int n, int r, int w) {
+
+    /** The setting of a bucket in a cluster in which {@code members} nodes store data. */
+    public static FaultTolerance of(BucketProperties bucket, int members) {
+        int n = Math.min(bucket.n(), members);
+        return new FaultTolerance(n, Math.min(bucket.r().of(n), n), Math.min(bucket.w().of(n), n));
+    }
+
+    /** Names the first setting in use that tolerates more failures, or returns null. */
+    @Nullable String warning(List<FaultTolerance> inUse) {
+        return inUse.stream()
+                .map(this::warningAgainst)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElse(null);
+    }
+
+    private @Nullable String warningAgainst(FaultTolerance current) {
+        List<String> losses = new ArrayList<>();
+        if (n - r < current.n - current.r) {
+            losses.add("reads can fail with " + count(n - r + 1, "replica") + " down");
+        }
+        if (n - w < current.n - current.w) {
+            losses.add("writes can fail with " + count(n - w + 1, "replica") + " down");
+        }
+        if (w < current.w) {
+            losses.add("an acknowledged write can be lost with " + count(w, "disk"));
+        }
+        return losses.isEmpty()
+                ? null
+                : "it tolerates fewer failures than the current N=%s R=%s W=%s: %s"
+                        .formatted(current.n, current.r, current.w, String.join(", and ", losses));
+    }
+
+    private static String count(int number, String noun) {
+        return number + " " + noun + (number == 1 ? "" : "s");
+    }
+}

@@ -1,0 +1,28 @@
+package coterie.advice;
+
+import java.util.List;
+
+/**
+ * The latencies of one client write, and of a read sent to each replica when the write was
+ * acknowledged. Times are in microseconds. The first element of each list is the coordinator's.
+ *
+ * @param stored when the acknowledgement of each replica that stored the write arrived
+ * @param read the read latency of each replica that responded
+ * @param fresh how many of those replicas had the write
+ */
+public record WriteSample(int n, int w, List<Long> stored, List<Long> read, int fresh) {
+
+    /** Whether all replicas answered, so that it tells the truth about any R. */
+    boolean isWhole() {
+        return read.size() == n;
+    }
+
+    /** The share of all sets of r replicas in which none had the write. */
+    double staleShare(int r) {
+        double share = 1;
+        for (int i = 0; i < r; i++) {
+            share *= Math.max(0, n - fresh - i) / (double) (n - i);
+        }
+        return share;
+    }
+}

@@ -1,0 +1,244 @@
+package coterie.advice;
+
+import coterie.replication.api.GetRequest;
+import coterie.replication.api.KeyValueStore;
+import coterie.replication.api.ListOutcome;
+import coterie.replication.api.ListRequest;
+import coterie.replication.api.PutRequest;
+import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.RequestTrace;
+import coterie.replication.api.WriteOutcome;
+import coterie.replication.cluster.ClusterView;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.Ring;
+import coterie.storage.version.Content;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/**
+ * A {@link KeyValueStore} decorator that samples a few client writes. It traces a sampled write,
+ * and reads each replica when the write is acknowledged. It issues no writes of its own.
+ * Thread-safe.
+ */
+public final class WriteSampler implements KeyValueStore {
+
+    static final int MAX_SAMPLES = 512;
+
+    /** With fewer, one write after the other is followed, so that there is advice soon. */
+    static final int ENOUGH_SAMPLES = 2 * Advice.MIN_SAMPLES;
+
+    static final int SAMPLES_PER_SECOND = 2;
+    static final long KEPT_NANOS = TimeUnit.MINUTES.toNanos(15);
+
+    /** A larger value costs too much to read from each replica. */
+    static final int MAX_VALUE_BYTES = 64 << 10;
+
+    private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long READ_NANOS = 5 * SECOND_NANOS;
+
+    private final KeyValueStore store;
+    private final ClusterView cluster;
+    private final LongSupplier nanos;
+    private final Deque<SampledWrite> followed = new ArrayDeque<>();
+    private final AtomicBoolean isFollowing = new AtomicBoolean();
+    private final LongAdder writes = new LongAdder();
+    private volatile long countedSinceNanos;
+    private volatile long oneIn = 1;
+    private volatile int taken;
+
+    /**
+     * @param nanos a clock that never goes back
+     */
+    public WriteSampler(KeyValueStore store, ClusterView cluster, LongSupplier nanos) {
+        this.store = store;
+        this.cluster = cluster;
+        this.nanos = nanos;
+        this.countedSinceNanos = nanos.getAsLong();
+    }
+
+    @Override
+    public void put(PutRequest request, Consumer<WriteOutcome> listener) {
+        List<NodeId> replicas = isDue() ? replicas(request) : List.of();
+        if (replicas.size() < 2 || !isFollowing.compareAndSet(false, true)) {
+            store.put(request, listener);
+            return;
+        }
+        RequestTrace trace = request.trace() == null ? new RequestTrace() : request.trace();
+        store.put(
+                request.tracedBy(trace),
+                outcome -> {
+                    if (outcome instanceof WriteOutcome.Written written
+                            && written.evidence().coordinator().equals(cluster.self())) {
+                        new SampledWrite(replicas, trace, written).read(request.key());
+                    } else {
+                        isFollowing.set(false);
+                    }
+                    listener.accept(outcome);
+                });
+    }
+
+    /** Writes are drawn by count and not by time, or the busy moments would have too few. */
+    private boolean isDue() {
+        writes.increment();
+        if (nanos.getAsLong() - countedSinceNanos >= SECOND_NANOS) {
+            recount();
+        }
+        return ThreadLocalRandom.current().nextLong(oneIn) == 0;
+    }
+
+    private synchronized void recount() {
+        long now = nanos.getAsLong();
+        long elapsed = now - countedSinceNanos;
+        if (elapsed >= SECOND_NANOS) {
+            forgetOld(now);
+            double perSecond = (double) writes.sumThenReset() * SECOND_NANOS / elapsed;
+            oneIn =
+                    followed.size() < ENOUGH_SAMPLES
+                            ? 1
+                            : Math.max(1, Math.round(perSecond / SAMPLES_PER_SECOND));
+            countedSinceNanos = now;
+            taken = 0;
+        }
+    }
+
+    /** This node and then the other replicas; none where the write is not to be followed. */
+    private List<NodeId> replicas(PutRequest request) {
+        if (isFollowing.get()
+                || taken >= 2 * SAMPLES_PER_SECOND
+                || !(request.value() instanceof Content content)
+                || content.bytes().length > MAX_VALUE_BYTES) {
+            return List.of();
+        }
+        Ring ring = cluster.ring();
+        Key key = request.key();
+        int n = request.n() == null ? cluster.agreed().bucket(key.bucket()).n() : request.n();
+        List<NodeId> replicas =
+                new ArrayList<>(
+                        ring.preferenceList(
+                                        ring.partitioner().of(key),
+                                        Math.min(n, ring.claimingMembers()))
+                                .primaries());
+        if (!replicas.remove(cluster.self())) {
+            return List.of();
+        }
+        replicas.addFirst(cluster.self());
+        return replicas;
+    }
+
+    private synchronized void keep(SampledWrite write) {
+        followed.add(write);
+        if (followed.size() > ENOUGH_SAMPLES) {
+            taken = taken + 1;
+        }
+        if (followed.size() > MAX_SAMPLES) {
+            followed.removeFirst();
+        }
+        isFollowing.set(false);
+    }
+
+    private void forgetOld(long now) {
+        while (!followed.isEmpty() && now - followed.getFirst().acknowledgedNanos > KEPT_NANOS) {
+            followed.removeFirst();
+        }
+    }
+
+    /** The latest ones, but for those whose write has yet to hear from a replica. */
+    public synchronized List<WriteSample> samples() {
+        forgetOld(nanos.getAsLong());
+        return followed.stream().flatMap(write -> write.sample().stream()).toList();
+    }
+
+    /**
+     * A sampled write that has been acknowledged. Its trace keeps growing while replicas respond.
+     */
+    private final class SampledWrite {
+
+        private final List<NodeId> replicas;
+        private final RequestTrace trace;
+        private final WriteOutcome.Written written;
+        private final long acknowledgedNanos = nanos.getAsLong();
+        private final Map<NodeId, Long> readMicros = new ConcurrentHashMap<>();
+        private final AtomicInteger fresh = new AtomicInteger();
+        private final AtomicInteger heard = new AtomicInteger();
+
+        SampledWrite(List<NodeId> replicas, RequestTrace trace, WriteOutcome.Written written) {
+            this.replicas = replicas;
+            this.trace = trace;
+            this.written = written;
+        }
+
+        void read(Key key) {
+            for (NodeId replica : replicas) {
+                store.held(key, replica, READ_NANOS, outcome -> heard(replica, outcome));
+            }
+        }
+
+        private void heard(NodeId replica, ReadOutcome outcome) {
+            if (outcome instanceof ReadOutcome.Read read) {
+                readMicros.put(replica, (nanos.getAsLong() - acknowledgedNanos) / 1_000);
+                if (read.siblings().context().covers(written.context())) {
+                    fresh.incrementAndGet();
+                }
+            }
+            if (heard.incrementAndGet() == replicas.size()) {
+                keep(this);
+            }
+        }
+
+        Optional<WriteSample> sample() {
+            Map<NodeId, Long> storedMicros = new HashMap<>();
+            for (RequestTrace.Step step : trace.steps()) {
+                if (step.answer().equals(RequestTrace.PENDING)) {
+                    return Optional.empty();
+                }
+                if (step.what().equals("store") && step.answer().equals("ok")) {
+                    storedMicros.put(step.to(), (step.atNanos() + step.nanos()) / 1_000);
+                }
+            }
+            NodeId self = replicas.getFirst();
+            return storedMicros.containsKey(self) && readMicros.containsKey(self)
+                    ? Optional.of(
+                            new WriteSample(
+                                    replicas.size(),
+                                    written.evidence().required(),
+                                    inOrder(storedMicros),
+                                    inOrder(readMicros),
+                                    fresh.get()))
+                    : Optional.empty();
+        }
+
+        private List<Long> inOrder(Map<NodeId, Long> micros) {
+            return replicas.stream().map(micros::get).filter(Objects::nonNull).toList();
+        }
+    }
+
+    @Override
+    public void get(GetRequest request, Consumer<ReadOutcome> listener) {
+        store.get(request, listener);
+    }
+
+    @Override
+    public void held(Key key, NodeId member, long timeoutNanos, Consumer<ReadOutcome> listener) {
+        store.held(key, member, timeoutNanos, listener);
+    }
+
+    @Override
+    public void list(ListRequest request, Consumer<ListOutcome> listener) {
+        store.list(request, listener);
+    }
+}

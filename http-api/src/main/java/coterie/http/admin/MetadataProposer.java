@@ -1,0 +1,140 @@
+package coterie.http.admin;
+
+import coterie.http.edge.HttpExchange;
+import coterie.http.edge.Problem;
+import coterie.http.edge.ProblemCode;
+import coterie.replication.agreed.ClusterMetadata;
+import coterie.replication.agreed.Command;
+import coterie.replication.cluster.ClusterChanges;
+import coterie.replication.cluster.ClusterView;
+import coterie.replication.cluster.ProposalResult;
+import coterie.ring.NodeId;
+import coterie.ring.RingChangeResult;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * Proposes commands to the metadata log on behalf of clients, and responds with a problem if a
+ * command is not accepted.
+ */
+public final class MetadataProposer {
+
+    private static final Duration PAUSE = Duration.ofMillis(50);
+
+    private final ClusterView cluster;
+    private final ClusterChanges changes;
+
+    public MetadataProposer(ClusterView cluster, ClusterChanges changes) {
+        this.cluster = cluster;
+        this.changes = changes;
+    }
+
+    /**
+     * Has the command agreed on, and answers with a problem where it is not.
+     *
+     * @param subject what stays as it is then, such as "the ring"
+     * @param agreed answers where it was granted; called on the exchange's loop
+     */
+    void propose(
+            HttpExchange exchange,
+            Command command,
+            long timeoutNanos,
+            String subject,
+            Consumer<ClusterMetadata> agreed) {
+        Consumer<ProposalResult> decided =
+                decision -> exchange.onLoop(() -> answer(exchange, decision, subject, agreed));
+        Runnable propose = () -> changes.propose(command, timeoutNanos, decided);
+        exchange.report().proposes(command, () -> exchange.onLoop(propose));
+    }
+
+    /**
+     * The same for a command that version 0.1.0 would ignore. A new cluster needs a moment to know
+     * that it has no such member.
+     */
+    void proposeOnceUpgraded(
+            HttpExchange exchange,
+            Command command,
+            long timeoutNanos,
+            String subject,
+            Consumer<ClusterMetadata> agreed) {
+        long leftNanos = timeoutNanos - PAUSE.toNanos();
+        if (cluster.agreed().strong().areAgreed() && cluster.agreed().id() != null) {
+            propose(exchange, command, timeoutNanos, subject, agreed);
+        } else if (leftNanos > 0) {
+            exchange.context()
+                    .setTimer(
+                            PAUSE.toMillis(),
+                            _ ->
+                                    exchange.attempt(() ->
+                                            proposeOnceUpgraded(
+                                                    exchange, command, leftNanos, subject,
+                                                    agreed)));
+        } else {
+            exchange.problem(
+                    Problem.notReady(
+                            "the upgrade is not final yet: every member must run this version"
+                                    + " without upgrade.hold"));
+        }
+    }
+
+    /** See {@link ClusterChanges#mayUseNewestFormat}. */
+    boolean mayUseNewestFormat(List<NodeId> dead) {
+        return changes.mayUseNewestFormat(dead);
+    }
+
+    private void answer(
+            HttpExchange exchange,
+            ProposalResult decision,
+            String subject,
+            Consumer<ClusterMetadata> agreed) {
+        if (exchange.isOver()) {
+            exchange.abandon();
+            return;
+        }
+        switch (decision) {
+            case ProposalResult.Agreed granted -> agreed.accept(granted.state());
+            case ProposalResult.Rejected rejected -> exchange.problem(problem(rejected.verdict()));
+            case ProposalResult.NotAgreed not ->
+                    exchange.problem(
+                            notAgreed(
+                                    "not-applied",
+                                    not.why() + ": " + subject + " was not changed"));
+            case ProposalResult.Unknown _ ->
+                    exchange.problem(
+                            notAgreed(
+                                    "unknown",
+                                    "a majority of the voters did not agree in time; the change may"
+                                            + " still take effect, so check the status before you"
+                                            + " retry"));
+        }
+    }
+
+    /** The problem that tells why a wish was not granted. */
+    static Problem problem(RingChangeResult.Rejected rejected) {
+        ProblemCode code =
+                switch (rejected.reason()) {
+                    case UNKNOWN_MEMBER -> ProblemCode.NOT_FOUND;
+                    case CONFLICT -> ProblemCode.CONFLICT;
+                    case INVALID -> ProblemCode.BAD_REQUEST;
+                };
+        return Problem.of(code, rejected.detail());
+    }
+
+    /** Who votes, and which of them this node holds for unreachable. */
+    private Problem notAgreed(String outcome, String detail) {
+        List<NodeId> voters = changes.metadataLog().voters();
+        Map<String, Object> states = new LinkedHashMap<>();
+        for (NodeId voter : voters) {
+            boolean reached = voter.equals(cluster.self()) || cluster.isReachable(voter);
+            states.put(voter.value(), reached ? "timeout" : "unreachable");
+        }
+        return Problem.of(ProblemCode.QUORUM_NOT_MET, detail)
+                .with("required", voters.size() / 2 + 1)
+                .with("received", 0)
+                .with("replicas", states)
+                .with("outcome", outcome);
+    }
+}

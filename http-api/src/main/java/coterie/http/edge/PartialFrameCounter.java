@@ -1,0 +1,163 @@
+package coterie.http.edge;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.ssl.ApplicationProtocolNames;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.util.concurrent.Future;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
+
+/**
+ * Counts the bytes of an incomplete TLS record or HTTP/2 frame that the next decoder has buffered,
+ * and reports them to {@code HeaderMemoryLimiter}. Confined to the connection's event loop.
+ */
+abstract sealed class PartialFrameCounter extends ChannelInboundHandlerAdapter {
+
+    /** So many bytes tell a frame's length and kind, in either protocol. */
+    private static final int HEADER_BYTES = 5;
+
+    private final LongConsumer held;
+    private long header;
+    private int headerBytesSeen;
+    private int bodyBytesLeft;
+    private long frameBytes;
+    private long keptBytes;
+
+    /**
+     * @param held hears how many more bytes are held, or fewer
+     * @param prefaceBytes come before the first frame
+     */
+    private PartialFrameCounter(LongConsumer held, int prefaceBytes) {
+        this.held = held;
+        this.bodyBytesLeft = prefaceBytes;
+        this.headerBytesSeen = prefaceBytes == 0 ? 0 : HEADER_BYTES;
+    }
+
+    /** Counts on both sides of the connection's TLS, if it has any and has read nothing yet. */
+    static void attach(Channel channel, LongConsumer held) {
+        ChannelHandlerContext context = channel.pipeline().context(SslHandler.class);
+        if (context != null) {
+            SslHandler tls = (SslHandler) context.handler();
+            BooleanSupplier isHttp2 =
+                    () -> ApplicationProtocolNames.HTTP_2.equals(tls.applicationProtocol());
+            channel.pipeline()
+                    .addBefore(context.name(), "records", new OfTls(held, tls.handshakeFuture()))
+                    .addAfter(context.name(), "frames", new OfHttp2(held, isHttp2));
+        }
+    }
+
+    /** How many bytes follow the header. */
+    abstract int bodyBytes(long header);
+
+    /** Whether the decoder keeps what it has beyond the end of this frame. */
+    abstract boolean isContinued(long header);
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+        ByteBuf bytes = (ByteBuf) message;
+        long before = keptBytes + frameBytes;
+        follow(bytes);
+        long more = keptBytes + frameBytes - before;
+        if (more != 0) {
+            held.accept(more);
+        }
+        if (context.channel().isOpen()) {
+            context.fireChannelRead(message);
+        } else {
+            bytes.release();
+        }
+    }
+
+    private void follow(ByteBuf bytes) {
+        for (int at = bytes.readerIndex(); at < bytes.writerIndex(); ) {
+            int step = 1;
+            if (headerBytesSeen < HEADER_BYTES) {
+                header = (header << Byte.SIZE) | bytes.getUnsignedByte(at);
+                bodyBytesLeft = ++headerBytesSeen == HEADER_BYTES ? bodyBytes(header) : 0;
+            } else {
+                step = Math.min(bodyBytesLeft, bytes.writerIndex() - at);
+                bodyBytesLeft -= step;
+            }
+            at += step;
+            frameBytes += step;
+            if (headerBytesSeen == HEADER_BYTES && bodyBytesLeft == 0) {
+                keptBytes = isContinued(header) ? keptBytes + frameBytes : 0;
+                frameBytes = 0;
+                header = 0;
+                headerBytesSeen = 0;
+            }
+        }
+    }
+
+    /** Forgets what was kept beyond the end of its frame. */
+    final void release() {
+        held.accept(-keptBytes);
+        keptBytes = 0;
+    }
+
+    /** Counts TLS records. A record header has a type, a version and a length (RFC 8446, §5.1). */
+    static final class OfTls extends PartialFrameCounter {
+
+        private final Future<?> handshake;
+
+        OfTls(LongConsumer held, Future<?> handshake) {
+            super(held, 0);
+            this.handshake = handshake;
+            var _ = handshake.addListener(_ -> release());
+        }
+
+        @Override
+        int bodyBytes(long header) {
+            return (int) (header & 0xFFFF);
+        }
+
+        /** A message of the handshake may have many records. */
+        @Override
+        boolean isContinued(long header) {
+            return !handshake.isDone();
+        }
+    }
+
+    /**
+     * Counts HTTP/2 frames. A frame header has a length, a type, flags and a stream id (RFC 9113,
+     * §4.1). The stream id is treated as part of the body here.
+     */
+    static final class OfHttp2 extends PartialFrameCounter {
+
+        private static final int PREFACE_BYTES = 24;
+        private static final int HEADERS = 1;
+        private static final int CONTINUATION = 9;
+        private static final int END_HEADERS = 4;
+
+        private final BooleanSupplier isSpoken;
+
+        OfHttp2(LongConsumer held, BooleanSupplier isSpoken) {
+            super(held, PREFACE_BYTES);
+            this.isSpoken = isSpoken;
+        }
+
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object message) {
+            if (isSpoken.getAsBoolean()) {
+                super.channelRead(context, message);
+            } else {
+                context.pipeline().remove(this);
+                context.fireChannelRead(message);
+            }
+        }
+
+        @Override
+        int bodyBytes(long header) {
+            return (int) (header >>> 16) + Integer.BYTES;
+        }
+
+        @Override
+        boolean isContinued(long header) {
+            long type = (header >>> 8) & 0xFF;
+            return (type == HEADERS || type == CONTINUATION) && (header & END_HEADERS) == 0;
+        }
+    }
+}

@@ -1,0 +1,78 @@
+package coterie.http.edge;
+
+import org.jspecify.annotations.Nullable;
+
+/** Controls whether the node currently accepts client requests for data. Thread-safe. */
+public final class ReadinessGate {
+
+    private volatile @Nullable String closedBecause;
+    private volatile boolean draining;
+    private boolean closed;
+
+    /**
+     * A closed gate.
+     *
+     * @param reason for people, such as "starting"
+     */
+    public ReadinessGate(String reason) {
+        this.closedBecause = reason;
+    }
+
+    /** From now on requests are taken, unless the gate was closed permanently. */
+    public synchronized void open() {
+        if (!closed) {
+            closedBecause = null;
+        }
+    }
+
+    /**
+     * Says again why no requests are taken yet.
+     *
+     * @param reason for people
+     */
+    public synchronized void stayClosed(String reason) {
+        if (!closed && closedBecause != null) {
+            closedBecause = reason;
+        }
+    }
+
+    /**
+     * From now on no request is taken any more.
+     *
+     * @param reason for people
+     */
+    public synchronized void close(String reason) {
+        closed = true;
+        closedBecause = reason;
+    }
+
+    /**
+     * From now on no request is taken any more, and whoever sends one is asked to close the
+     * connection.
+     */
+    public synchronized void drain() {
+        draining = true;
+        if (!closed) {
+            close("the node is draining before it shuts down; use another node");
+        }
+    }
+
+    /** Whether requests are taken. */
+    public boolean isOpen() {
+        return closedBecause == null;
+    }
+
+    /** Whether it never opens again. */
+    public synchronized boolean isClosedForGood() {
+        return closed;
+    }
+
+    /** Why requests are rejected, or null while they are taken. */
+    public @Nullable String closedBecause() {
+        return closedBecause;
+    }
+
+    public boolean isDraining() {
+        return draining;
+    }
+}

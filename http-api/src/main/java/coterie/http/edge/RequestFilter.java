@@ -1,0 +1,93 @@
+package coterie.http.edge;
+
+import coterie.replication.agreed.Credential;
+import coterie.replication.agreed.Grant;
+import io.vertx.core.http.HttpServerResponse;
+
+/**
+ * The checks that every request passes before its endpoint: origin, resource limits, authentication
+ * and authorization.
+ */
+public record RequestFilter(BrowserGuard browsers, Authentication authentication) {
+
+    void receive(HttpExchange exchange, RouterBuilder.Endpoint endpoint) {
+        HttpServerResponse response = exchange.request().response();
+        if (!exchange.framing().isMultiplexed()
+                && !exchange.isOver()
+                && response.writeQueueFull()) {
+            awaitReader(exchange, endpoint);
+            return;
+        }
+        exchange.framing().check(exchange.client());
+        browsers.check(exchange.request());
+        RequestTarget target = RequestTarget.of(exchange.request().uri());
+        Problem rejection = exchange.client().rejection();
+        if (rejection != null) {
+            exchange.framing().announceEnd();
+        }
+        if (exchange.report().operation().need() == ApiOperation.RequiredRole.NOTHING) {
+            endpoint.serve(exchange, target);
+            return;
+        }
+        if (rejection != null) {
+            throw new RequestRejectedException(rejection);
+        }
+        exchange.takePlace();
+        authentication.identify(
+                exchange,
+                caller -> {
+                    exchange.report().askedBy(caller);
+                    authorize(exchange, target);
+                    endpoint.serve(exchange, target);
+                });
+    }
+
+    /** A client that sends ahead and reads nothing would pile its answers up here. */
+    private void awaitReader(HttpExchange exchange, RouterBuilder.Endpoint endpoint) {
+        HttpServerResponse response = exchange.request().response();
+        exchange.request().pause();
+        response.closeHandler(_ -> exchange.abandon());
+        response.drainHandler(_ -> {
+            response.drainHandler(null).closeHandler(null);
+            exchange.resume(() -> receive(exchange, endpoint));
+        });
+        if (exchange.client().share().bytesOut().tryTake(0) != null) {
+            exchange.client().cutOff();
+        }
+    }
+
+    private static void authorize(HttpExchange exchange, RequestTarget target) {
+        if (exchange.report().caller().may(Grant.Role.ADMIN, Grant.ALL)) {
+            return;
+        }
+        switch (exchange.report().operation().need()) {
+            case NOTHING, ANY_ROLE -> {}
+            case READ -> require(exchange, Grant.Role.READ, KeyPath.subject(target.path()));
+            case WRITE -> require(exchange, Grant.Role.WRITE, KeyPath.subject(target.path()));
+            case ADMIN -> require(exchange, Grant.Role.ADMIN, KeyPath.subject(target.path()));
+            case ADMIN_OF_ALL -> require(exchange, Grant.Role.ADMIN, Grant.ALL);
+        }
+    }
+
+    /**
+     * @throws RequestRejectedException unless the caller has the role on the bucket
+     */
+    public static void require(HttpExchange exchange, Grant.Role role, String bucket) {
+        Credential caller = exchange.report().caller();
+        if (!caller.may(role, bucket)) {
+            String detail =
+                    "this request requires the role "
+                            + role
+                            + ":"
+                            + bucket
+                            + ", but '"
+                            + caller.name()
+                            + "' has "
+                            + caller.grants();
+            throw new RequestRejectedException(
+                    caller.name().equals(Credential.ANONYMOUS)
+                            ? Authentication.unauthorized(detail)
+                            : Problem.of(ProblemCode.FORBIDDEN, detail));
+        }
+    }
+}

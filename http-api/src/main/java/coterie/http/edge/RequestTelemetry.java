@@ -1,0 +1,194 @@
+package coterie.http.edge;
+
+import coterie.replication.agreed.Command;
+import coterie.replication.agreed.Credential;
+import coterie.replication.api.RequestTrace;
+import coterie.replication.cluster.ClusterView;
+import coterie.ring.Key;
+import coterie.telemetry.Logging;
+import coterie.telemetry.Spans;
+import io.vertx.core.MultiMap;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpServerRequest;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.MDC;
+
+/**
+ * Records the telemetry of one request: metrics, log entries, traces, and an explanation if the
+ * client requests one.
+ */
+public final class RequestTelemetry {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RequestTelemetry.class);
+    private static final Logger AUDIT = LoggerFactory.getLogger(Logging.AUDIT);
+
+    /** How long a blocked log may delay an administrative change. */
+    private static final Duration AUDIT_TIMEOUT = Duration.ofSeconds(1);
+
+    private static final CharSequence ID = HttpHeaders.createOptimized("X-Request-Id");
+    static final CharSequence EXPLAIN = HttpHeaders.createOptimized("Coterie-Explain");
+    private static final Pattern FIT_FOR_LOGS = Pattern.compile("[!-~]{1,128}");
+
+    /** The telemetry sinks that all requests share. */
+    record Sinks(
+            RequestMeter meter,
+            ClusterView cluster,
+            @Nullable Spans spans,
+            UnknownHeaders unknownHeaders) {}
+
+    private final Sinks audience;
+    private final HttpServerRequest request;
+    private final ApiOperation operation;
+    private final long startedNanos = System.nanoTime();
+    private final Spans.@Nullable Open span;
+    private @Nullable Credential caller;
+    private @Nullable String id;
+    private @Nullable RequestTrace trace;
+    private @Nullable Explanation explanation;
+
+    RequestTelemetry(Sinks audience, HttpServerRequest request, ApiOperation operation) {
+        this.audience = audience;
+        this.request = request;
+        this.operation = operation;
+        Spans spans = audience.spans();
+        this.span =
+                spans == null || operation == ApiOperation.OTHER
+                        ? null
+                        : spans.begin(operation.label(), request::getHeader);
+        audience.meter().began();
+    }
+
+    ApiOperation operation() {
+        return operation;
+    }
+
+    void askedBy(Credential known) {
+        caller = known;
+    }
+
+    public Credential caller() {
+        return Objects.requireNonNull(caller);
+    }
+
+    /**
+     * What is to follow the request through the replicas of its key, or null where nobody asks for
+     * that.
+     *
+     * @param n of the request, or null for that of its key
+     */
+    public @Nullable RequestTrace trace(Key key, @Nullable Integer n, boolean isStrong) {
+        String explain = request.getHeader(EXPLAIN);
+        if ("true".equals(explain)) {
+            explanation = new Explanation(key, n, isStrong);
+        } else if (explain != null && !explain.equals("false")) {
+            throw RequestRejectedException.badRequest(
+                    EXPLAIN + " is '" + explain + "', but must be true or false");
+        }
+        if (span != null) {
+            span.reaches(key.bucket());
+        }
+        trace = span == null && explanation == null ? null : new RequestTrace();
+        return trace;
+    }
+
+    private List<RequestTrace.Step> steps() {
+        return trace == null ? List.of() : trace.steps();
+    }
+
+    /**
+     * Adds to the answer what the client has asked for, and the id where a log or a trace has it.
+     */
+    void answers(int status, MultiMap headers) {
+        audience.unknownHeaders().report(request.headers(), headers);
+        if (explanation != null) {
+            headers.set("Coterie-Explanation", explanation.toJson(audience.cluster(), steps()));
+        }
+        if (id != null
+                || span != null
+                || isAudited(status)
+                || LOG.isDebugEnabled()
+                || request.headers().contains(ID)) {
+            headers.set(ID, id());
+        }
+    }
+
+    /** Made on demand, since most requests stand in no log. */
+    private String id() {
+        if (id == null) {
+            String given = request.getHeader(ID);
+            if (given != null && FIT_FOR_LOGS.matcher(given).matches()) {
+                id = given;
+            } else {
+                id =
+                        span != null
+                                ? span.traceId()
+                                : HexFormat.of()
+                                        .toHexDigits(ThreadLocalRandom.current().nextLong());
+            }
+        }
+        return id;
+    }
+
+    /** Told before it is done, since the node may die before it knows the outcome. */
+    public void proposes(Command command, Runnable onceLogged) {
+        log(() -> AUDIT.info("proposes {}", command));
+        var _ = Logging.flushed(AUDIT_TIMEOUT).thenRun(onceLogged);
+    }
+
+    void failed(Throwable failure) {
+        log(() -> LOG.error("{} {} failed", request.method(), request.uri(), failure));
+    }
+
+    void ended(int status) {
+        long nanos = System.nanoTime() - startedNanos;
+        audience.meter().answered(request.method(), operation, status, nanos);
+        if (span != null) {
+            span.end(request.method().name(), status, steps());
+        }
+        if (isAudited(status)) {
+            log(() -> AUDIT.info("{} {} {}", request.method(), request.uri(), status));
+        } else if (LOG.isDebugEnabled()) {
+            log(() ->
+                    LOG.debug(
+                            "{} {} {} in {} us",
+                            request.method(),
+                            request.uri(),
+                            status,
+                            nanos / 1_000));
+        }
+    }
+
+    /** Strangers are counted and not logged, or anybody could fill the disk. */
+    private boolean isAudited(int status) {
+        return operation.isAudited()
+                && caller != null
+                && status != ProblemCode.UNAUTHORIZED.status();
+    }
+
+    private void log(Runnable line) {
+        MDC.setContextMap(
+                Map.of(
+                        "request",
+                        id(),
+                        "node",
+                        audience.cluster().self().value(),
+                        "caller",
+                        caller == null ? "-" : caller.name(),
+                        "from",
+                        String.valueOf(request.remoteAddress())));
+        try {
+            line.run();
+        } finally {
+            MDC.clear();
+        }
+    }
+}

@@ -1,0 +1,128 @@
+package coterie.http.edge;
+
+import io.vertx.core.Handler;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.ext.web.Route;
+import io.vertx.ext.web.Router;
+import io.vertx.ext.web.RoutingContext;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/**
+ * Builds the Vert.x Web router. It maps each path and method to an endpoint, and all other requests
+ * to a problem.
+ *
+ * <p>Raw paths are matched, because {@code a//b} and {@code ../x} are valid keys. The patterns are
+ * regular expressions without groups. The router would decode whatever a group, a {@code
+ * :parameter} or a {@code *} matches, and reject malformed escapes with its own error. With a
+ * literal path, it would treat {@code /v1/node/} as {@code /v1/node}.
+ */
+public final class RouterBuilder {
+
+    /** What may stand for a name in braces: a key is all that follows its bucket's slash. */
+    private static final Map<String, String> PARTS =
+            Map.of("{bucket}", "[^/]*", "{key}", "(?s:.*)", "{id}", "[^/]+", "{name}", "(?s:.+)");
+
+    private final Router router;
+    private final RequestTelemetry.Sinks audience;
+    private final RequestFilter reception;
+
+    /** Handles a request, or throws {@code RequestRejectedException}. */
+    @FunctionalInterface
+    public interface Endpoint {
+        void serve(HttpExchange exchange, RequestTarget target);
+    }
+
+    /** The endpoint for some methods of a path. */
+    public record Served(List<HttpMethod> methods, ApiOperation operation, Endpoint endpoint) {
+
+        public static Served on(HttpMethod method, ApiOperation operation, Endpoint endpoint) {
+            return new Served(List.of(method), operation, endpoint);
+        }
+
+        public static Served reads(ApiOperation operation, Endpoint endpoint) {
+            return new Served(List.of(HttpMethod.GET, HttpMethod.HEAD), operation, endpoint);
+        }
+    }
+
+    RouterBuilder(Vertx vertx, RequestTelemetry.Sinks audience, RequestFilter reception) {
+        this.router = Router.router(vertx);
+        this.audience = audience;
+        this.reception = reception;
+        router.errorHandler(404, handler(ApiOperation.OTHER, RouterBuilder::nothing));
+        router.errorHandler(400, handler(ApiOperation.OTHER, RouterBuilder::unroutable));
+        router.errorHandler(
+                500,
+                routing ->
+                        new HttpExchange(routing.request(), ApiOperation.OTHER, audience)
+                                .failed(routing.failure()));
+    }
+
+    private static void nothing(HttpExchange exchange, RequestTarget target) {
+        exchange.problem(Problem.notFound("there is no path '" + target.path() + "' here"));
+    }
+
+    /** What the router rejects before it looks for a route: RFC 9112, §3.2, asks for a Host. */
+    private static void unroutable(HttpExchange exchange, RequestTarget target) {
+        if (target.path().isEmpty()) {
+            nothing(exchange, target);
+            return;
+        }
+        String host = exchange.headers().get(HttpHeaders.HOST);
+        exchange.problem(
+                Problem.badRequest(
+                        host == null
+                                ? "the Host header is missing"
+                                : "Host is '"
+                                        + host
+                                        + "', but must be a host with an optional port"));
+    }
+
+    /**
+     * Adds a path. Other methods than those served are answered with {@code 405}.
+     *
+     * @param path as {@code openapi.json} writes it, with names in braces for what varies
+     */
+    public void at(String path, Served... served) {
+        List<HttpMethod> allowed = new ArrayList<>();
+        for (Served some : served) {
+            Route route = route(path);
+            some.methods().forEach(route::method);
+            route.handler(handler(some.operation(), some.endpoint()));
+            allowed.addAll(some.methods());
+        }
+        String allow = allowed.stream().map(HttpMethod::name).collect(Collectors.joining(", "));
+        route(path)
+                .handler(
+                        handler(
+                                ApiOperation.OTHER,
+                                (exchange, _) ->
+                                        exchange.problem(
+                                                Problem.methodNotAllowed(
+                                                        exchange.method().name(), allow))));
+    }
+
+    private Route route(String path) {
+        String pattern = path.replace(".", "\\.");
+        for (Map.Entry<String, String> part : PARTS.entrySet()) {
+            pattern = pattern.replace(part.getKey(), part.getValue());
+        }
+        return router.routeWithRegex(pattern).setName(path).useNormalizedPath(false);
+    }
+
+    private Handler<RoutingContext> handler(ApiOperation operation, Endpoint endpoint) {
+        return routing -> {
+            HttpExchange exchange = new HttpExchange(routing.request(), operation, audience);
+            exchange.attempt(() -> reception.receive(exchange, endpoint));
+        };
+    }
+
+    /** The router, to be used once every path has been added. Safe from any event loop. */
+    public Router router() {
+        return router;
+    }
+}

@@ -1,0 +1,175 @@
+package coterie.http.keys;
+
+import coterie.http.edge.Problem;
+import coterie.http.edge.ProblemCode;
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.Failure;
+import coterie.ring.Key;
+import coterie.storage.Change;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Maps a node's {@link Failure}s to the problem documents that clients receive. */
+final class FailureMapper {
+
+    private FailureMapper() {}
+
+    /**
+     * The problem that tells of a failure.
+     *
+     * @param isWrite whether the request was to change something, so that its outcome matters
+     */
+    static Problem problem(Failure failure, boolean isWrite) {
+        return switch (failure) {
+            case Failure.QuorumNotMet missed -> quorumNotMet(missed, isWrite);
+            case Failure.InvalidQuorum invalid -> invalidQuorum(invalid);
+            case Failure.Overloaded _ -> Problem.overloaded();
+            case Failure.StorageFull _ ->
+                    Problem.of(
+                            ProblemCode.INSUFFICIENT_STORAGE,
+                            "the disk of the coordinating replica is full: nothing was written;"
+                                    + " delete data or add disk space");
+            case Failure.NotReady notReady -> Problem.notReady(notReady.reason());
+            case Failure.NoLease missing ->
+                    Problem.notReady(
+                            "the ring lease of "
+                                    + missing.node()
+                                    + " has expired because it cannot reach a majority of the"
+                                    + " voters: restore that majority, try another node, or use a"
+                                    + " sloppy quorum"
+                                    + (isWrite ? "; nothing was written" : ""));
+            case Failure.Contended held -> contended(held.key(), isWrite);
+            case Failure.UnknownMember unknown ->
+                    Problem.notFound("there is no member '" + unknown.node() + "' in this cluster");
+        };
+    }
+
+    /**
+     * The same in a session. A node that is cut off loses its lease, and its client needs the same
+     * advice before and after.
+     */
+    static Problem ofSession(Failure failure, int majority, boolean isWrite) {
+        Failure shown =
+                failure instanceof Failure.NoLease missing
+                        ? new Failure.QuorumNotMet(
+                                        majority, 0, List.of(), Failure.Outcome.NOTHING_DONE)
+                                .withoutLease(missing.node())
+                        : failure;
+        Problem problem = problem(shown, isWrite);
+        return shown instanceof Failure.QuorumNotMet
+                ? problem.advising(
+                        "a session requires a majority of the key's primaries: retry without"
+                                + " Coterie-Consistency to allow fallback nodes, and send"
+                                + " Coterie-Context to avoid older values of this key")
+                : problem;
+    }
+
+    private static Problem contended(Key key, boolean isWrite) {
+        Problem problem =
+                Problem.of(
+                                ProblemCode.CONTENDED,
+                                "timed out waiting for '"
+                                        + key
+                                        + "', which other transactions held")
+                        .about(key);
+        return isWrite ? problem.with("outcome", "unknown") : problem;
+    }
+
+    private static Problem quorumNotMet(Failure.QuorumNotMet missed, boolean isWrite) {
+        Map<String, Object> states = new LinkedHashMap<>();
+        for (Failure.ReplicaReport report : missed.replicas()) {
+            states.put(report.replica().toString(), name(report.state()));
+        }
+        boolean unknown = missed.outcome() == Failure.Outcome.UNKNOWN;
+        String outcome = unknown ? "; the write may still take effect" : "; nothing was written";
+        String detail = shortfall(missed) + (isWrite ? outcome : "") + "; see 'coterie status'";
+        Problem problem =
+                Problem.of(ProblemCode.QUORUM_NOT_MET, detail)
+                        .with("required", missed.required())
+                        .with("received", missed.received())
+                        .with("replicas", states);
+        return isWrite ? problem.with("outcome", unknown ? "unknown" : "not-applied") : problem;
+    }
+
+    /**
+     * A request fails as soon as its quorum is impossible. Healthy replicas may then not have
+     * responded yet, so the number of responses would mislead.
+     */
+    private static String shortfall(Failure.QuorumNotMet missed) {
+        String causes =
+                missed.replicas().stream()
+                        .map(FailureMapper::cause)
+                        .filter(Objects::nonNull)
+                        .collect(Collectors.joining(", "));
+        return missed.required()
+                + (missed.required() == 1 ? " replica" : " replicas")
+                + " must respond, but "
+                + (causes.isEmpty() ? "only " + missed.received() + " did" : causes);
+    }
+
+    private static @Nullable String cause(Failure.ReplicaReport report) {
+        return switch (report.state()) {
+            case OK, PENDING -> null;
+            case TIMEOUT -> report.replica() + " timed out";
+            case UNREACHABLE -> report.replica() + " is unreachable";
+            case UNVERIFIED -> report.replica() + " is awaiting repair";
+            case NO_LEASE -> report.replica() + " has no ring lease";
+            case OVERLOADED -> report.replica() + " is overloaded";
+            case FULL -> report.replica() + " has a full disk";
+            case NOT_READY -> report.replica() + " is starting or stopping";
+            case FAILED -> report.replica() + " failed";
+        };
+    }
+
+    private static String name(Failure.ReplicaState state) {
+        return state.name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    private static Problem invalidQuorum(Failure.InvalidQuorum invalid) {
+        int n = invalid.n();
+        BucketProperties defaults = BucketProperties.DEFAULT;
+        int required = invalid.required() == null ? defaults.r().of(n) : invalid.required();
+        return Problem.invalidQuorum(
+                "N is "
+                        + n
+                        + " and R or W is "
+                        + required
+                        + ": N must be from 1 to "
+                        + invalid.members()
+                        + ", R and W from 1 to N",
+                n,
+                required,
+                required,
+                invalid.members());
+    }
+
+    /** The problem that tells why the coordinating replica rejected a write. */
+    static Problem problem(Change.WriteRejection rejected) {
+        return switch (rejected) {
+            case Change.TooManySiblings many ->
+                    Problem.of(
+                                    ProblemCode.TOO_MANY_SIBLINGS,
+                                    "the key would have more than "
+                                            + many.limit()
+                                            + " siblings: read, merge, and write with the context")
+                            .with("limit", many.limit());
+            case Change.SiblingsTooLarge large ->
+                    Problem.of(
+                                    ProblemCode.TOO_MANY_SIBLINGS,
+                                    "the key's siblings would have more than "
+                                            + large.limitBytes()
+                                            + " bytes together: read, merge, and write with the"
+                                            + " context")
+                            .with("limit", large.limitBytes());
+            case Change.UnknownDots _ ->
+                    Problem.badRequest(
+                            "Coterie-Context covers writes that the coordinating replica never"
+                                    + " made: read the key again to get a context from this cluster");
+        };
+    }
+}

@@ -1,0 +1,161 @@
+package coterie.http.keys;
+
+import coterie.http.edge.BrowserGuard;
+import coterie.http.edge.HeaderValues;
+import coterie.http.edge.HttpExchange;
+import coterie.http.edge.Problem;
+import coterie.http.edge.ProblemCode;
+import coterie.http.edge.RequestTarget;
+import coterie.replication.api.QuorumReceipt;
+import coterie.replication.api.ReadOutcome;
+import coterie.ring.Key;
+import coterie.ring.Target;
+import coterie.storage.version.Content;
+import coterie.storage.version.Siblings;
+import io.vertx.core.http.HttpHeaders;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Writes the response to a read: the value, the object document, or "not found". */
+final class ReadResponseWriter {
+
+    private static final CharSequence REPLICAS = HttpHeaders.createOptimized("Coterie-Replicas");
+    private static final CharSequence QUORUM_MET =
+            HttpHeaders.createOptimized("Coterie-Quorum-Met");
+    static final CharSequence COORDINATOR = HttpHeaders.createOptimized("Coterie-Coordinator");
+    static final CharSequence EPOCH = HttpHeaders.createOptimized("Coterie-Epoch");
+    private static final CharSequence OBJECT_TYPE =
+            HttpHeaders.createOptimized(ObjectDocument.CONTENT_TYPE);
+
+    /** The headers by which two requests for the same path may be answered with two values. */
+    private static final CharSequence SELECTORS =
+            HttpHeaders.createOptimized(
+                    String.join(
+                            ", ",
+                            HttpHeaders.ACCEPT,
+                            RequestHeaders.N,
+                            RequestHeaders.R,
+                            RequestHeaders.QUORUM,
+                            RequestHeaders.CONTEXT,
+                            RequestHeaders.CONSISTENCY,
+                            RequestHeaders.SESSION));
+
+    private static final String SIBLINGS = "/v1/siblings/";
+
+    /** Browsers run nothing that has exactly one of these types. */
+    private static final Set<String> INERT =
+            Set.of("application/json", "application/octet-stream", "text/plain");
+
+    private ReadResponseWriter() {}
+
+    static void write(
+            HttpExchange exchange, Key key, ReadOutcome.Read read, boolean hasStrongKeys) {
+        // For generated clients, which need one response type and treat 300 as an error.
+        boolean isAlwaysDocument =
+                RequestTarget.of(exchange.request().uri()).path().startsWith(SIBLINGS);
+        Siblings siblings = read.siblings();
+        exchange.header(HttpHeaders.VARY, SELECTORS);
+        evidence(exchange, read.evidence());
+        String token = ContextTokens.encode(key, siblings.context(), read.latestMillis());
+        if (!siblings.context().isEmpty()) {
+            exchange.header(RequestHeaders.CONTEXT, token);
+        }
+        if (siblings.isAbsent()) {
+            exchange.problem(notFound(key, siblings, hasStrongKeys));
+            return;
+        }
+        Content single =
+                siblings.values().size() == 1
+                                && siblings.values().getFirst().value() instanceof Content content
+                        ? content
+                        : null;
+        boolean document =
+                single == null
+                        || isAlwaysDocument
+                        || AcceptHeader.objectDocument(
+                                HeaderValues.listed(exchange, HttpHeaders.ACCEPT),
+                                single.contentType());
+        String tag = EntityTag.of(key, siblings, document);
+        exchange.tag(tag);
+        int status = single != null || isAlwaysDocument ? 200 : 300;
+        if (status == 200 && conditionAnswered(exchange, tag)) {
+            return;
+        }
+        if (single != null && !document) {
+            endSandboxed(exchange, single);
+        } else {
+            byte[] body = ObjectDocument.toJson(key, token, siblings);
+            exchange.end(status, OBJECT_TYPE, body);
+        }
+    }
+
+    private static Problem notFound(Key key, Siblings siblings, boolean hasStrongKeys) {
+        if (!siblings.values().isEmpty()) {
+            return Problem.notFound("the value under '" + key + "' was deleted");
+        }
+        Problem absent = Problem.notFound("there is no value under '" + key + "'");
+        return hasStrongKeys
+                ? absent.advising(
+                        "if it is a strong key, read it under /v1/strong or with --strong")
+                : absent;
+    }
+
+    /**
+     * Conditions hold back an answer that would be 200; others pass, siblings' 300 among them (RFC
+     * 9110, §13.2.1).
+     */
+    private static boolean conditionAnswered(HttpExchange exchange, String tag) {
+        Problem failed = failedCondition(exchange, tag);
+        if (failed != null) {
+            exchange.problem(failed);
+            return true;
+        }
+        if (HeaderValues.isKnown(exchange, tag)) {
+            exchange.end(304);
+            return true;
+        }
+        return false;
+    }
+
+    /** What is wrong where {@code If-Match} does not list the tag, or null. */
+    static @Nullable Problem failedCondition(HttpExchange exchange, String tag) {
+        String ifMatch = HeaderValues.listed(exchange, HttpHeaders.IF_MATCH);
+        return ifMatch == null || HeaderValues.listsTag(ifMatch, tag)
+                ? null
+                : Problem.of(
+                        ProblemCode.PRECONDITION_FAILED,
+                        "If-Match is " + ifMatch + ", but the entity tag is " + tag);
+    }
+
+    /** Says in the headers on what the answer rests. */
+    static void evidence(HttpExchange exchange, QuorumReceipt evidence) {
+        List<Target> replicas = evidence.replicas();
+        exchange.header(REPLICAS, joined(replicas))
+                .header(QUORUM_MET, replicas.size() + "/" + evidence.required())
+                .header(COORDINATOR, evidence.coordinator().value())
+                .header(EPOCH, evidence.epoch().toString());
+    }
+
+    private static String joined(List<Target> nodes) {
+        if (nodes.size() == 1) {
+            return nodes.getFirst().toString();
+        }
+        StringBuilder text = new StringBuilder(nodes.size() * 8);
+        for (int i = 0; i < nodes.size(); i++) {
+            text.append(i == 0 ? "" : ",").append(nodes.get(i));
+        }
+        return text.toString();
+    }
+
+    /**
+     * Answers with a client's value. A browser that opens a stored page gives it no origin, or its
+     * scripts could take the console's token.
+     */
+    static void endSandboxed(HttpExchange exchange, Content value) {
+        if (!INERT.contains(value.contentType())) {
+            exchange.header(BrowserGuard.POLICY, "sandbox");
+        }
+        exchange.end(200, value.contentType(), value.bytes());
+    }
+}

@@ -1,0 +1,92 @@
+package coterie.security;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import coterie.replication.agreed.ClusterMetadata;
+import coterie.replication.agreed.Credential;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.security.SecureRandom;
+import java.util.Base64;
+import org.springframework.security.crypto.bcrypt.BCrypt;
+
+/**
+ * Creates and verifies bearer tokens. A token consists of a credential's name, a period and 192
+ * random bits, of which only a bcrypt hash is stored. A verified token is cached by its SHA-256
+ * digest, so bcrypt runs once per token. Thread-safe.
+ */
+public final class AccessTokens {
+
+    /** About 15 ms; a higher cost would add nothing to a secret that is random. */
+    private static final int BCRYPT_COST = 8;
+
+    private static final int SECRET_BYTES = 24;
+    private static final int SECRET_LENGTH = SECRET_BYTES / 3 * 4;
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    /** Whether a token matches its credential. */
+    public enum Verdict {
+        RIGHT,
+        WRONG,
+        UNCHECKED
+    }
+
+    /** By the bcrypt hash, so a name that is given again knows nothing of its earlier token. */
+    private final Cache<String, byte[]> passed =
+            Caffeine.newBuilder()
+                    .executor(Runnable::run)
+                    .maximumSize(2L * ClusterMetadata.MAX_CREDENTIALS)
+                    .build();
+
+    public static String create(String name) {
+        byte[] secret = new byte[SECRET_BYTES];
+        RANDOM.nextBytes(secret);
+        return name + "." + Base64.getUrlEncoder().encodeToString(secret);
+    }
+
+    /** Blocks. */
+    public static String hash(String token) {
+        return BCrypt.hashpw(secretOf(token), BCrypt.gensalt(BCRYPT_COST, RANDOM));
+    }
+
+    /** Empty where the text has not the form of a token. */
+    public static String nameOf(String token) {
+        int dot = token.length() - SECRET_LENGTH - 1;
+        return dot > 0 && token.charAt(dot) == '.' ? token.substring(0, dot) : "";
+    }
+
+    private static String secretOf(String token) {
+        return token.substring(token.length() - SECRET_LENGTH);
+    }
+
+    /** Judges without bcrypt, where that can be. */
+    public Verdict recall(Credential named, String token) {
+        if (named.hash().isEmpty()) {
+            return Verdict.WRONG;
+        }
+        byte[] known = passed.getIfPresent(named.hash());
+        if (known == null) {
+            return Verdict.UNCHECKED;
+        }
+        return MessageDigest.isEqual(known, digest(token)) ? Verdict.RIGHT : Verdict.WRONG;
+    }
+
+    /** Judges by bcrypt, which blocks. */
+    public Verdict check(Credential named, String token) {
+        if (!BCrypt.checkpw(secretOf(token), named.hash())) {
+            return Verdict.WRONG;
+        }
+        passed.put(named.hash(), digest(token));
+        return Verdict.RIGHT;
+    }
+
+    private static byte[] digest(String token) {
+        try {
+            return MessageDigest.getInstance("SHA-256").digest(token.getBytes(UTF_8));
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every Java has it", e);
+        }
+    }
+}

@@ -1,0 +1,86 @@
+package coterie.http.edge;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.http.ApiServer;
+import coterie.http.RawClient;
+import coterie.replication.api.PutRequest;
+import coterie.ring.Key;
+import coterie.storage.version.Content;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** How a connection bears clients that are quicker than their answers, and slower. */
+class HttpClientsTest {
+
+    private static final int MANY = 5_000;
+    private static final long FULL_MILLIS = 1_000;
+
+    @AutoClose private final ApiServer api = new ApiServer(3);
+
+    @Test
+    void aClientMayBeAsFarAheadAsItLikes() {
+        String request = "GET /health/live HTTP/1.1\r\nHost: x\r\n\r\n";
+        try (RawClient client = api.client()) {
+            var _ = Thread.ofVirtual().start(() -> client.send(request.repeat(MANY)));
+            for (int i = 0; i < MANY; i++) {
+                assertThat(client.receive().status()).isEqualTo(200);
+            }
+        }
+    }
+
+    @Test
+    void aConnectionIsReadAheadOnlySoFar() throws IOException {
+        api.store.silent = true;
+        String target = "/v1/kv/b/" + "k".repeat(300);
+        byte[] requests =
+                ("GET " + target + " HTTP/1.1\r\nHost: x\r\n\r\n")
+                        .repeat(3_000)
+                        .getBytes(StandardCharsets.US_ASCII);
+        InetSocketAddress address =
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), api.port());
+        try (SocketChannel client = SocketChannel.open(address);
+                Selector selector = Selector.open()) {
+            client.configureBlocking(false);
+            client.register(selector, SelectionKey.OP_WRITE);
+            ByteBuffer next = ByteBuffer.wrap(requests);
+            // Until the sockets between the two are full, since nobody reads on.
+            while (api.bytesRead.sum() < 64L * HttpEdge.READ_AHEAD_BYTES
+                    && selector.select(FULL_MILLIS) > 0) {
+                selector.selectedKeys().clear();
+                client.write(next.hasRemaining() ? next : next.rewind());
+            }
+        }
+        assertThat(api.bytesRead.sum()).isPositive().isLessThan(2L * HttpEdge.READ_AHEAD_BYTES);
+    }
+
+    /** A connection is silent where no write ends, so a long answer must not be a single one. */
+    @Test
+    void aLongAnswerLeavesInPieces() {
+        byte[] value = new byte[3 * HttpExchange.PIECE_BYTES + 1];
+        for (int i = 0; i < value.length; i++) {
+            value[i] = (byte) ((i * 31) >>> 8);
+        }
+        api.store.put(
+                new PutRequest(
+                        Key.of("b", new byte[] {'k'}),
+                        new Content("application/x", value),
+                        null,
+                        null,
+                        null,
+                        null,
+                        TimeUnit.SECONDS.toNanos(5)),
+                _ -> {});
+        assertThat(api.request("GET", "/v1/kv/b/k").body()).isEqualTo(value);
+        assertThat(api.longestWrite.get()).isEqualTo(HttpExchange.PIECE_BYTES);
+    }
+}

@@ -1,0 +1,112 @@
+package coterie.manual;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+
+/** A page of the manual. */
+public final class ManualPage {
+
+    /** Set to true, it has tables that are made of the code written again. */
+    private static final boolean RENEWS = Boolean.getBoolean("coterie.renew");
+
+    private static final Path DOCS =
+            Path.of(Objects.requireNonNull(System.getProperty("coterie.root"))).resolve("docs");
+
+    private static final Pattern CODE = Pattern.compile("`([^`]+)`");
+
+    private final Path file;
+    private final List<String> lines;
+
+    private ManualPage(Path file, List<String> lines) {
+        this.file = file;
+        this.lines = lines;
+    }
+
+    /** The page of this name below {@code docs/}. */
+    public static ManualPage named(String name) {
+        Path file = DOCS.resolve(name + ".md");
+        try {
+            return new ManualPage(file, Files.readAllLines(file));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** The lines from a heading to the next one of its rank or above. */
+    public List<String> section(String heading) {
+        int from = lines.indexOf(heading);
+        if (from < 0) {
+            throw new IllegalArgumentException("the page has no heading '" + heading + "'");
+        }
+        String rank = heading.substring(0, heading.indexOf(' '));
+        int to = from + 1;
+        while (to < lines.size() && !lines.get(to).matches("#{2," + rank.length() + "} .*")) {
+            to++;
+        }
+        return lines.subList(from + 1, to);
+    }
+
+    /** The cells of the rows of all tables in a section, without the tables' heads. */
+    public List<List<String>> rows(String heading) {
+        List<String> section = section(heading);
+        List<List<String>> rows = new ArrayList<>();
+        for (int i = 0; i < section.size(); i++) {
+            String line = section.get(i);
+            boolean isHead = i + 1 < section.size() && section.get(i + 1).startsWith("| ---");
+            if (line.startsWith("| ") && !line.startsWith("| ---") && !isHead) {
+                String inner = line.substring(1, line.lastIndexOf('|'));
+                rows.add(Arrays.stream(inner.split("\\|", -1)).map(String::strip).toList());
+            }
+        }
+        return rows;
+    }
+
+    /**
+     * Fails where the section's table is not this one; or writes it there, where the tests run with
+     * {@code -Dcoterie.renew=true}.
+     */
+    public void assertTable(String heading, List<String> table) {
+        List<String> section = section(heading);
+        int from = 0;
+        while (from < section.size() && !section.get(from).startsWith("|")) {
+            from++;
+        }
+        int to = from;
+        while (to < section.size() && section.get(to).startsWith("|")) {
+            to++;
+        }
+        List<String> there = section.subList(from, to);
+        if (!RENEWS) {
+            assertThat(there)
+                    .as("%s of %s; -Dcoterie.renew=true has the test write it", heading, file)
+                    .isEqualTo(table);
+            return;
+        }
+        there.clear();
+        there.addAll(table);
+        try {
+            Files.write(file, lines);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** What stands in a cell or a line as code, in order. */
+    public static Set<String> code(String text) {
+        Set<String> code = new LinkedHashSet<>();
+        CODE.matcher(text).results().map((MatchResult found) -> found.group(1)).forEach(code::add);
+        return code;
+    }
+}

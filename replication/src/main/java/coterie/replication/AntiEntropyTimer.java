@@ -1,0 +1,50 @@
+package coterie.replication;
+
+import coterie.replication.shard.RepairSettings;
+import coterie.replication.shard.ShardContext;
+import java.util.function.IntConsumer;
+
+/** Starts anti-entropy rounds on all shards together, periodically and on demand. */
+final class AntiEntropyTimer {
+
+    private static final long NANOS_PER_MILLI = 1_000_000;
+
+    /** The share of the interval by which nodes that started together drift apart. */
+    private static final int JITTER_SHARE = 8;
+
+    private final ShardContext shard;
+    private final IntConsumer begin;
+    private int number;
+
+    /**
+     * @param shard on whose mailbox it runs
+     * @param begin has all shards begin the round of a number
+     */
+    AntiEntropyTimer(ShardContext shard, IntConsumer begin) {
+        this.shard = shard;
+        this.begin = begin;
+    }
+
+    /** Begins one at each interval from now on, if that is wanted. */
+    void start() {
+        RepairSettings settings = shard.settings().repair();
+        if (settings.enabled()) {
+            long interval = settings.intervalMillis() * NANOS_PER_MILLI;
+            long jitter = shard.environment().random().nextLong(interval / JITTER_SHARE + 1);
+            shard.environment()
+                    .after(
+                            interval - jitter,
+                            () -> {
+                                beginOne();
+                                start();
+                            });
+        }
+    }
+
+    /** Begins one now, and returns its number. */
+    int beginOne() {
+        number++;
+        begin.accept(number);
+        return number;
+    }
+}

@@ -1,0 +1,302 @@
+package coterie.replication.agreed;
+
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.ReplicationFactors;
+import coterie.ring.ClusterId;
+import coterie.ring.Epoch;
+import coterie.ring.Member;
+import coterie.ring.Membership;
+import coterie.ring.NodeId;
+import coterie.ring.Ring;
+import coterie.ring.RingChange;
+import coterie.ring.RingChangeResult;
+import coterie.ring.RingChangeResult.Reason;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The cluster metadata after some prefix of the metadata log. It is immutable and a pure function
+ * of the initial state and the commands, so all nodes that have applied the same prefix have the
+ * same value.
+ *
+ * @param membership the members and the ring
+ * @param addresses the addresses of the members, including those that are joining or leaving
+ * @param buckets the properties of each configured bucket
+ * @param id the cluster's unique random id, or null until it is committed: the initial members
+ *     share only the member list that they were given
+ * @param strong the metadata of strong keys
+ * @param credentials by name; while there are none, access is unrestricted
+ * @param lease null until the first command that version 0.2.0 does not understand
+ */
+public record ClusterMetadata(
+        Membership membership,
+        SortedMap<NodeId, MemberAddress> addresses,
+        SortedMap<String, BucketProperties> buckets,
+        @Nullable ClusterId id,
+        StrongKeyMetadata strong,
+        SortedMap<String, Credential> credentials,
+        @Nullable LeaseMetadata lease) {
+
+    /** The most buckets of which the properties may be set. */
+    public static final int MAX_BUCKETS = 10_000;
+
+    public static final int MAX_CREDENTIALS = 1_000;
+
+    public ClusterMetadata {
+        credentials = Collections.unmodifiableSortedMap(new TreeMap<>(credentials));
+        addresses = Collections.unmodifiableSortedMap(new TreeMap<>(addresses));
+        buckets = Collections.unmodifiableSortedMap(new TreeMap<>(buckets));
+    }
+
+    /** Of a cluster without an id of its own, and without strong keys. */
+    public ClusterMetadata(
+            Membership membership,
+            SortedMap<NodeId, MemberAddress> addresses,
+            SortedMap<String, BucketProperties> buckets) {
+        this(membership, addresses, buckets, null, StrongKeyMetadata.NONE, new TreeMap<>(), null);
+    }
+
+    /** Of a cluster that begins. */
+    public static ClusterMetadata initial(Ring ring, Map<NodeId, MemberAddress> addresses) {
+        return new ClusterMetadata(
+                Membership.initial(ring), new TreeMap<>(addresses), new TreeMap<>());
+    }
+
+    /** Of a cluster that begins, where it is of no account where its members are found. */
+    public static ClusterMetadata initial(Ring ring) {
+        return initial(ring, Map.of());
+    }
+
+    /** The properties of a bucket: those set, or the defaults. */
+    public BucketProperties bucket(String name) {
+        return buckets.getOrDefault(name, BucketProperties.DEFAULT);
+    }
+
+    /** What comes of a command. */
+    public CommandResult apply(Command command) {
+        return switch (command) {
+            case Command.Begin begin -> begin(begin);
+            case Command.SetMember set -> reshape(List.of(set));
+            case Command.SetMembers set -> reshape(set.each());
+            case Command.SetLease set -> set(set);
+            case Command.Advance advance -> advance(advance);
+            case Command.Cancel _ -> settle(membership.cancel(), addresses);
+            case Command.SetBucket set -> set(set);
+            case Command.Dropped dropped ->
+                    with(membership.dropped(dropped.member(), dropped.since()), addresses);
+            case Command.Relocate relocate -> relocate(relocate);
+            case Command.NewGeneration on -> with(membership.goingOnAt(on.epoch()), addresses);
+            case Command.Identify identify -> identify(identify.id());
+            case Command.SetDisk set -> set(set);
+            case Command.SetStrongCopies set -> with(membership, strong.withCopies(set.copies()));
+            case Command.AcceptLoss accept -> acceptLoss(accept.at());
+            case Command.AddCredential add -> add(add.credential());
+            case Command.RevokeCredential revoke -> revoke(revoke.name());
+        };
+    }
+
+    /** An id is given once: whoever comes second has heard of no other one. */
+    private CommandResult identify(ClusterId wished) {
+        return id != null
+                ? unchanged()
+                : new CommandResult(
+                        new ClusterMetadata(
+                                membership, addresses, buckets, wished, strong, credentials, lease),
+                        null);
+    }
+
+    private CommandResult begin(Command.Begin begin) {
+        MemberAddress address = begin.address();
+        SortedMap<NodeId, MemberAddress> known = addresses;
+        if (address != null) {
+            known = new TreeMap<>(addresses);
+            known.putIfAbsent(begin.change().subject(), address);
+        }
+        return begin(begin.change(), known);
+    }
+
+    private CommandResult begin(RingChange change, SortedMap<NodeId, MemberAddress> known) {
+        CommandResult applied = settle(membership.propose(change, largestN()), known);
+        return change instanceof RingChange.Several && applied.rejected() == null
+                ? new CommandResult(applied.state().with(leaseOrDefault()), null)
+                : applied;
+    }
+
+    private LeaseMetadata leaseOrDefault() {
+        return lease == null ? LeaseMetadata.DEFAULT : lease;
+    }
+
+    /** The same state with this lease. */
+    public ClusterMetadata with(LeaseMetadata other) {
+        return new ClusterMetadata(membership, addresses, buckets, id, strong, credentials, other);
+    }
+
+    /** A new length starts an epoch, so that the leader can tell who has adopted it. */
+    private CommandResult set(Command.SetLease set) {
+        LeaseMetadata before = leaseOrDefault();
+        if (!set.at().equals(membership.epoch())) {
+            return unchanged();
+        }
+        if (set.nanos() == before.heldNanos()) {
+            return new CommandResult(with(new LeaseMetadata(set.nanos(), set.nanos())), null);
+        }
+        LeaseMetadata next =
+                new LeaseMetadata(set.nanos(), Math.max(set.nanos(), before.awaitedNanos()));
+        return with(next).with(membership.goingOnAt(set.at().next()), strong);
+    }
+
+    /** Of somebody unknown nothing is known to keep, and the wish is rejected. */
+    private CommandResult reshape(List<Command.SetMember> each) {
+        List<RingChange> parts = new ArrayList<>();
+        for (Command.SetMember set : each) {
+            Member was = membership.ring().member(set.member()).orElse(Member.of(set.member()));
+            parts.add(new RingChange.Reshape(set.appliedTo(was)));
+        }
+        return begin(RingChange.of(parts), addresses);
+    }
+
+    /** The default counts, too: a bucket whose properties were not set may be in use. */
+    private int largestN() {
+        int largest = BucketProperties.DEFAULT.n();
+        for (BucketProperties properties : buckets.values()) {
+            largest = Math.max(largest, properties.n());
+        }
+        return largest;
+    }
+
+    private CommandResult advance(Command.Advance advance) {
+        boolean isDue =
+                membership.undertaking() != null && advance.from().equals(membership.epoch());
+        return isDue ? with(membership.advanced(), addresses) : unchanged();
+    }
+
+    private CommandResult set(Command.SetBucket set) {
+        if (!buckets.containsKey(set.bucket()) && buckets.size() >= MAX_BUCKETS) {
+            return rejected(
+                    Reason.CONFLICT,
+                    MAX_BUCKETS + " buckets already have properties, which is the limit");
+        }
+        TreeMap<String, BucketProperties> changed = new TreeMap<>(buckets);
+        BucketProperties before = bucket(set.bucket());
+        // Until the copies are agreed on, a member may run a version whose state has no earlier n.
+        boolean remembers = strong.areAgreed() && !set.forgets();
+        changed.put(
+                set.bucket(),
+                set.properties()
+                        .after(
+                                remembers
+                                        ? before.earlierN().with(before.n())
+                                        : ReplicationFactors.NONE));
+        return new CommandResult(
+                new ClusterMetadata(membership, addresses, changed, id, strong, credentials, lease),
+                null);
+    }
+
+    private CommandResult relocate(Command.Relocate relocate) {
+        if (!addresses.containsKey(relocate.member())) {
+            return rejected(Reason.UNKNOWN_MEMBER, relocate.member() + " is not a member");
+        }
+        TreeMap<NodeId, MemberAddress> changed = new TreeMap<>(addresses);
+        changed.put(relocate.member(), relocate.address());
+        return with(membership, changed);
+    }
+
+    /** A change of the ring that is in progress stays at its step, and begins that again. */
+    private CommandResult set(Command.SetDisk set) {
+        NodeId member = set.member();
+        if (!membership.states().containsKey(member)) {
+            return rejected(Reason.UNKNOWN_MEMBER, member + " is not a member");
+        }
+        RegisteredDisk before = strong.disks().get(member);
+        if (before != null && before.id() == set.disk()) {
+            return unchanged();
+        }
+        Epoch next = membership.epoch().next();
+        RegisteredDisk disk = new RegisteredDisk(set.disk(), before == null ? null : next);
+        Membership after = before == null ? membership : membership.goingOnAt(next);
+        return with(after, strong.withDisk(member, disk));
+    }
+
+    /** A command that comes late would accept a loss of which the operator never heard. */
+    private CommandResult acceptLoss(Epoch at) {
+        if (!at.equals(membership.epoch())) {
+            return rejected(
+                    Reason.CONFLICT,
+                    "the epoch is "
+                            + membership.epoch()
+                            + ", not "
+                            + at
+                            + "; check the status again");
+        }
+        if (!strong.areInUse()) {
+            return rejected(Reason.CONFLICT, "this cluster has never had strong keys");
+        }
+        return with(membership.goingOnAt(at.next()), strong.withLossAcceptedAt(at.next()));
+    }
+
+    private CommandResult add(Credential credential) {
+        SortedMap<String, Credential> more = new TreeMap<>(credentials);
+        if (more.put(credential.name(), credential) != null) {
+            return rejected(
+                    Reason.CONFLICT,
+                    "the name '" + credential.name() + "' is taken; revoke it first");
+        }
+        return more.size() > MAX_CREDENTIALS
+                ? rejected(
+                        Reason.CONFLICT,
+                        "there are " + MAX_CREDENTIALS + " tokens, which is the limit")
+                : withCredentials(more);
+    }
+
+    private CommandResult revoke(String name) {
+        SortedMap<String, Credential> fewer = new TreeMap<>(credentials);
+        return fewer.remove(name) == null
+                ? rejected(Reason.UNKNOWN_MEMBER, "there is no token '" + name + "'")
+                : withCredentials(fewer);
+    }
+
+    /** An admin always remains, so the cluster neither locks everybody out nor falls open. */
+    private CommandResult withCredentials(SortedMap<String, Credential> next) {
+        if (next.values().stream().noneMatch(one -> one.may(Grant.Role.ADMIN, Grant.ALL))) {
+            return rejected(
+                    Reason.CONFLICT,
+                    "no token would have the role admin:*; create such a token first");
+        }
+        return new CommandResult(
+                new ClusterMetadata(membership, addresses, buckets, id, strong, next, lease), null);
+    }
+
+    private CommandResult settle(RingChangeResult verdict, SortedMap<NodeId, MemberAddress> known) {
+        return switch (verdict) {
+            case RingChangeResult.Accepted accepted -> with(accepted.next(), known);
+            case RingChangeResult.Rejected rejected -> new CommandResult(this, rejected);
+        };
+    }
+
+    /** Of those who have gone neither the address nor the disk is kept. */
+    private CommandResult with(Membership next, SortedMap<NodeId, MemberAddress> known) {
+        TreeMap<NodeId, MemberAddress> left = new TreeMap<>(known);
+        left.keySet().removeAll(next.former());
+        StrongKeyMetadata kept = strong.passing(membership, next);
+        return new CommandResult(
+                new ClusterMetadata(next, left, buckets, id, kept, credentials, lease), null);
+    }
+
+    private CommandResult with(Membership next, StrongKeyMetadata terms) {
+        return new CommandResult(
+                new ClusterMetadata(next, addresses, buckets, id, terms, credentials, lease), null);
+    }
+
+    private CommandResult unchanged() {
+        return new CommandResult(this, null);
+    }
+
+    private CommandResult rejected(Reason reason, String detail) {
+        return new CommandResult(this, new RingChangeResult.Rejected(reason, detail));
+    }
+}

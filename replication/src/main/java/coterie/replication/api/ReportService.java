@@ -1,0 +1,43 @@
+package coterie.replication.api;
+
+import coterie.replication.api.Failure.ReplicaState;
+import coterie.ring.NodeId;
+import java.util.function.Consumer;
+
+/**
+ * Fetches the members' status reports, so that any node can show the whole cluster. Thread-safe.
+ */
+public interface ReportService {
+
+    /** A longer report counts as failed, since it would not fit the smallest frame. */
+    int MAX_BYTES = 1 << 19;
+
+    /**
+     * A member's answer.
+     *
+     * @param state {@code FAILED} also where its version knows no reports, or not this topic
+     * @param text empty unless the state is {@code OK}
+     */
+    record Report(ReplicaState state, String text) {
+
+        public static Report of(String text) {
+            return new Report(ReplicaState.OK, text);
+        }
+
+        public static Report none(ReplicaState why) {
+            return new Report(why, "");
+        }
+    }
+
+    /** Writes this node's reports. It returns at once, and calls the listener on any thread. */
+    @FunctionalInterface
+    interface Reporter {
+        void report(String topic, Consumer<Report> listener);
+    }
+
+    /** Asks a member, which may be this node. The listener is called once, on any thread. */
+    void ask(NodeId member, String topic, long timeoutNanos, Consumer<Report> listener);
+
+    /** Names this node's reporter. Until then the node has nothing to report. */
+    void answerBy(Reporter reporter);
+}

@@ -1,0 +1,509 @@
+package coterie.replication.message;
+
+import coterie.replication.api.Quorum;
+import coterie.replication.api.QuorumSpec;
+import coterie.replication.api.ReplicaCount;
+import coterie.replication.api.ReplicationFactors;
+import coterie.ring.Epoch;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.ring.Partitioner;
+import coterie.storage.SharedRecord;
+import coterie.storage.StoredRecord;
+import coterie.storage.codec.Input;
+import coterie.storage.codec.MalformedException;
+import coterie.storage.codec.Output;
+import coterie.storage.codec.VersionCodec;
+import coterie.storage.merkle.VersionDigest;
+import coterie.storage.version.CausalContext;
+import coterie.storage.version.Value;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A request from one node to another. It goes to the shard that owns its key or partition.
+ *
+ * @param <R> the reply if the request is served; otherwise the reply is {@link PeerReply.Refused}
+ */
+public sealed interface PeerRequest<R extends PeerReply> extends Message
+        permits PeerRequest.Read,
+                PeerRequest.Write,
+                PeerRequest.ListKeys,
+                PeerRequest.Probe,
+                PeerRequest.ReportRequest,
+                RegisterRequest,
+                RepairRequest {
+
+    /** The type of its reply. */
+    Class<R> replyType();
+
+    /** The partition whose shard serves it. */
+    PartitionId partition(Partitioner partitioner);
+
+    /** Whether a node at any epoch takes it. Otherwise the epochs must be equal or adjacent. */
+    default boolean acceptsAnyEpoch() {
+        return false;
+    }
+
+    /** The node that it stores a record for, which must be a replica; null if it stores none. */
+    default @Nullable NodeId replica(NodeId receiver) {
+        return null;
+    }
+
+    default Timing timing() {
+        return Timing.DELAYED;
+    }
+
+    /** What the time until the reply says about the peer. */
+    enum Timing {
+        /** It waits for nothing, so it measures how near the peer is. */
+        IMMEDIATE,
+        /** It waits at most for the peer's disk, so a long silence makes the peer suspect. */
+        PROMPT,
+        /** It waits for other nodes or for the background budget. */
+        DELAYED
+    }
+
+    /** A request that stores a record under an ordinary key. */
+    sealed interface Write<R extends PeerReply> extends PeerRequest<R> {
+        Key key();
+
+        @Override
+        default PartitionId partition(Partitioner partitioner) {
+            return partitioner.of(key());
+        }
+
+        @Override
+        default NodeId replica(NodeId receiver) {
+            return receiver;
+        }
+    }
+
+    /**
+     * Asks what a replica holds under the key. Answered by {@link PeerReply.ReadReply}.
+     *
+     * @param n the N of the read, and
+     * @param r its R: the receiver says whether its reply counts towards them
+     * @param withHints whether what it keeps for other members counts, too
+     * @param known the digest of a record that the sender has, and need not be sent; null for none
+     */
+    record Read(
+            long id,
+            Epoch epoch,
+            Key key,
+            int n,
+            int r,
+            boolean withHints,
+            @Nullable VersionDigest known)
+            implements PeerRequest<PeerReply.ReadReply> {
+
+        static final int KIND = 0x01;
+        private static final int WITH_HINTS = 1;
+        private static final int WITH_KNOWN = 2;
+
+        /** One that asks for the record in any case. */
+        public Read(long id, Epoch epoch, Key key, int n, int r, boolean withHints) {
+            this(id, epoch, key, n, r, withHints, null);
+        }
+
+        /**
+         * One for which the receiver counts only if it knows all that any node may have told it.
+         */
+        public static Read ofAll(long id, Epoch epoch, Key key) {
+            return new Read(
+                    id, epoch, key, StoredRecord.MAX_COPIES, StoredRecord.MAX_COPIES, false);
+        }
+
+        @Override
+        public PartitionId partition(Partitioner partitioner) {
+            return partitioner.of(key);
+        }
+
+        @Override
+        public Timing timing() {
+            return Timing.IMMEDIATE;
+        }
+
+        @Override
+        public Class<PeerReply.ReadReply> replyType() {
+            return PeerReply.ReadReply.class;
+        }
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            MessageFields.putKey(out, key);
+            out.u8(n);
+            out.u8(r);
+            out.u8((withHints ? WITH_HINTS : 0) | (known != null ? WITH_KNOWN : 0));
+            if (known != null) {
+                MessageFields.putDigest(out, known);
+            }
+        }
+
+        static Read decode(long id, Epoch epoch, Input in) throws MalformedException {
+            Key key = MessageFields.key(in);
+            int n = MessageFields.copies(in);
+            int r = MessageFields.copies(in);
+            int flags = in.u8();
+            return new Read(
+                    id,
+                    epoch,
+                    key,
+                    n,
+                    r,
+                    (flags & WITH_HINTS) != 0,
+                    (flags & WITH_KNOWN) != 0 ? MessageFields.digest(in) : null);
+        }
+    }
+
+    /**
+     * Asks a replica to merge and keep the record. Answered by {@link PeerReply.Stored} once they
+     * are durable there.
+     *
+     * @param hintFor the primary in whose place the receiver is to keep them as a hint, or null
+     *     where it is a primary itself
+     * @param timeoutMillis after which nobody waits for the answer any more
+     */
+    record Replicate(
+            long id,
+            Epoch epoch,
+            Key key,
+            SharedRecord record,
+            @Nullable NodeId hintFor,
+            int timeoutMillis)
+            implements Write<PeerReply.Stored> {
+
+        static final int KIND = 0x02;
+        private static final int AS_HINT = 1;
+
+        @Override
+        public NodeId replica(NodeId receiver) {
+            return hintFor == null ? receiver : hintFor;
+        }
+
+        @Override
+        public Timing timing() {
+            return Timing.PROMPT;
+        }
+
+        @Override
+        public Class<PeerReply.Stored> replyType() {
+            return PeerReply.Stored.class;
+        }
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            MessageFields.putKey(out, key);
+            out.u8(record.copies());
+            out.u32(timeoutMillis);
+            out.u8(hintFor != null ? AS_HINT : 0);
+            if (hintFor != null) {
+                MessageFields.putNode(out, hintFor);
+            }
+            VersionCodec.encode(out, record.siblings());
+        }
+
+        static Replicate decode(long id, Epoch epoch, Input in) throws MalformedException {
+            Key key = MessageFields.key(in);
+            int copies = MessageFields.copies(in);
+            int timeoutMillis = MessageFields.count(in);
+            NodeId hintFor = (in.u8() & AS_HINT) != 0 ? MessageFields.node(in) : null;
+            SharedRecord record = new SharedRecord(VersionCodec.decodeSiblings(in), copies);
+            return new Replicate(id, epoch, key, record, hintFor, timeoutMillis);
+        }
+    }
+
+    /**
+     * Brings a replica what was kept for it as a hint. Answered by {@link PeerReply.Delivered} once
+     * it is durable there.
+     *
+     * @param timeoutMillis after which nobody waits for the answer any more
+     */
+    record Deliver(long id, Epoch epoch, Key key, SharedRecord record, int timeoutMillis)
+            implements Write<PeerReply.Delivered> {
+
+        static final int KIND = 0x06;
+
+        @Override
+        public Class<PeerReply.Delivered> replyType() {
+            return PeerReply.Delivered.class;
+        }
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            MessageFields.putKey(out, key);
+            out.u8(record.copies());
+            out.u32(timeoutMillis);
+            VersionCodec.encode(out, record.siblings());
+        }
+
+        static Deliver decode(long id, Epoch epoch, Input in) throws MalformedException {
+            Key key = MessageFields.key(in);
+            int copies = MessageFields.copies(in);
+            int timeoutMillis = MessageFields.count(in);
+            SharedRecord record = new SharedRecord(VersionCodec.decodeSiblings(in), copies);
+            return new Deliver(id, epoch, key, record, timeoutMillis);
+        }
+    }
+
+    /**
+     * Asks a replica to coordinate a client's write. Answered by {@link PeerReply.Forwarded}; a
+     * duplicate, known by sender and id, gets the first one's answer.
+     *
+     * @param seen the client's context, or null for none
+     * @param latestMillis the greatest write time that the client has seen, or null for none
+     * @param terms how many replicas shall hold it, and how many must acknowledge
+     * @param timeoutMillis what is left of the client's time
+     */
+    record ForwardWrite(
+            long id,
+            Epoch epoch,
+            Key key,
+            @Nullable CausalContext seen,
+            @Nullable Long latestMillis,
+            Value value,
+            QuorumSpec terms,
+            int timeoutMillis,
+            boolean isTraced)
+            implements Write<PeerReply.Forwarded> {
+
+        static final int KIND = 0x03;
+        private static final int WITH_CONTEXT = 1;
+        private static final int SLOPPY = 2;
+        private static final int TIMED = 4;
+        private static final int SESSION = 8;
+        private static final int TRACED = 16;
+
+        /** One whose client was told of no time. */
+        public ForwardWrite(
+                long id,
+                Epoch epoch,
+                Key key,
+                @Nullable CausalContext seen,
+                Value value,
+                QuorumSpec terms,
+                int timeoutMillis) {
+            this(id, epoch, key, seen, null, value, terms, timeoutMillis, false);
+        }
+
+        @Override
+        public Class<PeerReply.Forwarded> replyType() {
+            return PeerReply.Forwarded.class;
+        }
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            MessageFields.putKey(out, key);
+            out.u8(
+                    (seen != null ? WITH_CONTEXT : 0)
+                            | (terms.isSloppy() ? SLOPPY : 0)
+                            | (latestMillis != null ? TIMED : 0)
+                            | (terms.kind() == Quorum.Kind.SESSION ? SESSION : 0)
+                            | (isTraced ? TRACED : 0));
+            out.u8(terms.n());
+            MessageFields.putRequired(out, terms.count());
+            out.u32(timeoutMillis);
+            if (seen != null) {
+                VersionCodec.encode(out, seen);
+            }
+            VersionCodec.encode(out, value);
+            if (latestMillis != null) {
+                out.u64(latestMillis);
+            }
+            if (terms.kind() == Quorum.Kind.SESSION) {
+                out.u16(terms.earlierN().bits());
+            }
+        }
+
+        static ForwardWrite decode(long id, Epoch epoch, Input in) throws MalformedException {
+            Key key = MessageFields.key(in);
+            int flags = in.u8();
+            int n = MessageFields.copies(in);
+            ReplicaCount count = MessageFields.required(in, n);
+            int timeoutMillis = MessageFields.count(in);
+            CausalContext seen =
+                    (flags & WITH_CONTEXT) != 0 ? VersionCodec.decodeContext(in) : null;
+            Quorum.Kind kind = (flags & SLOPPY) != 0 ? Quorum.Kind.SLOPPY : Quorum.Kind.STRICT;
+            Value value = VersionCodec.decodeValue(in);
+            Long latestMillis = (flags & TIMED) != 0 ? in.u64() : null;
+            QuorumSpec terms =
+                    (flags & SESSION) == 0
+                            ? new QuorumSpec(n, count, kind)
+                            : new QuorumSpec(
+                                    n,
+                                    count,
+                                    Quorum.Kind.SESSION,
+                                    new ReplicationFactors(in.u16()));
+            return new ForwardWrite(
+                    id,
+                    epoch,
+                    key,
+                    seen,
+                    latestMillis,
+                    value,
+                    terms,
+                    timeoutMillis,
+                    (flags & TRACED) != 0);
+        }
+    }
+
+    /**
+     * Asks for the next live keys of a bucket in one partition. Answered by {@link PeerReply.Keys}.
+     */
+    @SuppressWarnings("ArrayRecordComponent") // a message, compared by nobody
+    record ListKeys(
+            long id,
+            Epoch epoch,
+            PartitionId partition,
+            String bucket,
+            byte[] prefix,
+            byte @Nullable [] after,
+            int limit)
+            implements PeerRequest<PeerReply.Keys> {
+
+        static final int KIND = 0x04;
+        private static final int WITH_AFTER = 1;
+
+        @Override
+        public PartitionId partition(Partitioner partitioner) {
+            return partition;
+        }
+
+        @Override
+        public Timing timing() {
+            return Timing.PROMPT;
+        }
+
+        @Override
+        public Class<PeerReply.Keys> replyType() {
+            return PeerReply.Keys.class;
+        }
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.u16(partition.value());
+            MessageFields.putBucket(out, bucket);
+            out.u8(after != null ? WITH_AFTER : 0);
+            out.u32(limit);
+            MessageFields.putBytes(out, prefix);
+            if (after != null) {
+                MessageFields.putBytes(out, after);
+            }
+        }
+
+        static ListKeys decode(long id, Epoch epoch, Input in) throws MalformedException {
+            PartitionId partition = MessageFields.partition(in);
+            String bucket = MessageFields.bucket(in);
+            int flags = in.u8();
+            int limit = MessageFields.count(in);
+            byte[] prefix = MessageFields.bytes(in);
+            byte @Nullable [] after = (flags & WITH_AFTER) != 0 ? MessageFields.bytes(in) : null;
+            return new ListKeys(id, epoch, partition, bucket, prefix, after, limit);
+        }
+    }
+
+    /**
+     * Checks that the shard that owns the partition is alive. Answered immediately by {@link
+     * PeerReply.Present}. An older node rejects it, which proves the same.
+     */
+    record Probe(long id, Epoch epoch, PartitionId partition)
+            implements PeerRequest<PeerReply.Present> {
+
+        static final int KIND = 0x09;
+
+        @Override
+        public PartitionId partition(Partitioner partitioner) {
+            return partition;
+        }
+
+        @Override
+        public boolean acceptsAnyEpoch() {
+            return true;
+        }
+
+        @Override
+        public Timing timing() {
+            return Timing.PROMPT;
+        }
+
+        @Override
+        public Class<PeerReply.Present> replyType() {
+            return PeerReply.Present.class;
+        }
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.u16(partition.value());
+        }
+
+        static Probe decode(long id, Epoch epoch, Input in) throws MalformedException {
+            return new Probe(id, epoch, MessageFields.partition(in));
+        }
+    }
+
+    /** A request for a node's status report. It goes to the node's first shard. */
+    record ReportRequest(long id, Epoch epoch, String topic)
+            implements PeerRequest<PeerReply.Reported> {
+
+        static final int KIND = 0x0A;
+
+        @Override
+        public PartitionId partition(Partitioner partitioner) {
+            return PartitionId.of(0);
+        }
+
+        @Override
+        public boolean acceptsAnyEpoch() {
+            return true;
+        }
+
+        @Override
+        public Class<PeerReply.Reported> replyType() {
+            return PeerReply.Reported.class;
+        }
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.text(topic);
+        }
+
+        static ReportRequest decode(long id, Epoch epoch, Input in) throws MalformedException {
+            return new ReportRequest(id, epoch, in.text());
+        }
+    }
+}

@@ -1,0 +1,17 @@
+package coterie.replication.strong;
+
+import coterie.ring.Key;
+import coterie.ring.PartitionId;
+
+/** Receives notice of registers and partitions that need background maintenance. */
+interface MaintenanceListener {
+
+    /** Registers of the partition have changed, so the next sweep has to look at them. */
+    void changed(PartitionId partition);
+
+    /** A replica of the key is damaged, or has not voted for what it holds. */
+    void repair(Key key);
+
+    /** The node turned out to take no part in the partition, perhaps since its own cell is lost. */
+    void checkOwnCell(PartitionId partition);
+}

@@ -1,0 +1,147 @@
+package coterie.replication.strong;
+
+import coterie.replication.register.PartitionState;
+import coterie.replication.register.PartitionState.Part;
+import coterie.replication.shard.Backoff;
+import coterie.replication.shard.JobQueue;
+import coterie.replication.shard.ShardContext;
+import coterie.ring.PartitionId;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Schedules sweeps, one partition at a time. A partition is swept after a start or a ring change,
+ * daily to detect corruption, and in each anti-entropy round if its registers have changed.
+ */
+final class SweepScheduler {
+
+    /** How long the other replicas are given to start, or to come to an epoch. */
+    static final long SETTLE_NANOS = 5_000_000_000L;
+
+    /** So often a failed repair is tried again, ever later, before it is left to the rounds. */
+    private static final int MAX_RETRIES = 6;
+
+    private static final Backoff RETRIES = new Backoff(SETTLE_NANOS / 2, Long.MAX_VALUE);
+
+    private static final long SCRUB_NANOS = 86_400_000_000_000L;
+
+    private final ShardContext shard;
+    private final StrongPartitions partitions;
+    private final RegisterRepair repair;
+    private final Set<PartitionId> unclean = new LinkedHashSet<>();
+    private final JobQueue<PartitionId, Sweep.@Nullable Result> jobs;
+    private final Set<PartitionId> toSalvage = new TreeSet<>();
+    private final Map<PartitionId, Integer> unrepaired = new TreeMap<>();
+    private final Map<PartitionId, Integer> failures = new TreeMap<>();
+    private final List<PartitionId> all;
+    private boolean isPlanned;
+    private boolean scrubs;
+    private volatile int unrepairedKeys;
+
+    SweepScheduler(
+            ShardContext shard,
+            List<PartitionId> all,
+            StrongPartitions partitions,
+            RegisterRepair repair) {
+        this.shard = shard;
+        this.all = all;
+        this.partitions = partitions;
+        this.repair = repair;
+        this.jobs = new JobQueue<>(shard.environment(), 1, this::sweep, this::swept);
+    }
+
+    void changed(PartitionId partition) {
+        unclean.add(partition);
+    }
+
+    /** An accepted loss covers the damage that the next sweep finds, and none that comes later. */
+    void ringChanged() {
+        // No sweep runs while the ring changes, so an old count would look like a lasting loss.
+        unrepaired.clear();
+        failures.clear();
+        unrepairedKeys = 0;
+        toSalvage.clear();
+        if (StrongPlacement.isLossAccepted(shard)) {
+            toSalvage.addAll(all);
+        }
+    }
+
+    /** Starts a round before long. */
+    void soon() {
+        if (isPlanned || unclean.isEmpty()) {
+            return;
+        }
+        isPlanned = true;
+        long jitterNanos = shard.environment().random().nextLong(SETTLE_NANOS);
+        shard.environment()
+                .after(
+                        SETTLE_NANOS + jitterNanos,
+                        () -> {
+                            isPlanned = false;
+                            startRound();
+                        });
+        if (!scrubs) {
+            scrubs = true;
+            shard.environment().after(SCRUB_NANOS, this::scrub);
+        }
+    }
+
+    private void scrub() {
+        shard.environment().after(SCRUB_NANOS, this::scrub);
+        unclean.addAll(all);
+        startRound();
+    }
+
+    void startRound() {
+        List.copyOf(unclean).forEach(jobs::add);
+    }
+
+    /** Reports null if the partition cannot be swept now. */
+    private void sweep(PartitionId partition, Consumer<Sweep.@Nullable Result> listener) {
+        PartitionState state = partitions.state(partition);
+        if (state != null
+                && (state.whole() || state.part() == Part.NONE)
+                && StrongPlacement.isSettled(shard)) {
+            unclean.remove(partition);
+            partitions.checkOwnCell(partition);
+            new Sweep(shard, repair, partition, state, toSalvage.remove(partition)).start(listener);
+        } else {
+            listener.accept(null);
+        }
+    }
+
+    private void swept(PartitionId partition, Sweep.@Nullable Result result) {
+        if (result == null) {
+            return;
+        }
+        if (!result.isClean()) {
+            unclean.add(partition);
+        }
+        if (result.unrepaired() == 0) {
+            failures.remove(partition);
+        } else {
+            retryLater(partition);
+        }
+        unrepaired.put(partition, result.unrepaired());
+        unrepaired.remove(partition, 0);
+        unrepairedKeys = unrepaired.values().stream().mapToInt(Integer::intValue).sum();
+    }
+
+    private void retryLater(PartitionId partition) {
+        int failed = failures.merge(partition, 1, Integer::sum);
+        if (failed <= MAX_RETRIES) {
+            jobs.addAfter(RETRIES.ceilingNanos(failed - 1), partition);
+        }
+    }
+
+    /** How many keys the last sweeps could not repair; from any thread. */
+    int unrepairedKeys() {
+        return unrepairedKeys;
+    }
+}

@@ -1,0 +1,91 @@
+package coterie.server;
+
+import coterie.config.FileProblem;
+import coterie.replication.shard.StateStore;
+import coterie.storage.Mailbox;
+import coterie.storage.lmdb.DurableFile;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.locks.LockSupport;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Persists a small piece of node state in its own file, without blocking the event loops. */
+final class FileStateStore implements StateStore {
+
+    private static final Logger LOG = LoggerFactory.getLogger(FileStateStore.class);
+    private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
+    private static final ThreadFactory WRITERS = Thread.ofVirtual().name("saved-state").factory();
+
+    private final DurableFile file;
+    private final String what;
+    private final Mailbox mailbox;
+    private volatile boolean abandoned;
+
+    /**
+     * @param what it holds, for operators
+     * @param mailbox where it is told that a state is durable
+     */
+    FileStateStore(DurableFile file, String what, Mailbox mailbox) {
+        this.file = file;
+        this.what = what;
+        this.mailbox = mailbox;
+    }
+
+    @Override
+    public void save(byte[] state, Runnable durable) {
+        saveAfter(() -> {}, state, durable);
+    }
+
+    /** A write to another file that is safe to retry. */
+    interface Write {
+        void run() throws IOException;
+    }
+
+    /** Saves the state once the other write has succeeded. Neither blocks the caller. */
+    void saveAfter(Write first, byte[] state, Runnable durable) {
+        WRITERS.newThread(() -> write(first, state, durable)).start();
+    }
+
+    /**
+     * A disk that is full, or fails for a while, is tried again until it has recovered. That is
+     * said once: it may be the log that fills the disk.
+     */
+    private void write(Write first, byte[] state, Runnable durable) {
+        boolean hasFailed = false;
+        while (!abandoned) {
+            try {
+                if (writeOnce(first, state)) {
+                    if (hasFailed) {
+                        LOG.info("{} has now been written", what);
+                    }
+                    mailbox.post(durable);
+                    return;
+                }
+            } catch (IOException e) {
+                if (!hasFailed) {
+                    LOG.warn(
+                            "{} cannot be written yet; retrying every second: {}",
+                            what,
+                            FileProblem.reason(e));
+                }
+                hasFailed = true;
+                LockSupport.parkNanos(RETRY_PAUSE.toNanos());
+            }
+        }
+    }
+
+    private synchronized boolean writeOnce(Write first, byte[] state) throws IOException {
+        if (!abandoned) {
+            first.run();
+            file.write(state);
+        }
+        return !abandoned;
+    }
+
+    /** Nothing is written any more once this has returned. */
+    synchronized void abandon() {
+        abandoned = true;
+    }
+}

@@ -1,0 +1,135 @@
+package coterie.server;
+
+import coterie.http.edge.HttpEdge;
+import coterie.replication.agreed.HostPort;
+import coterie.replication.vertx.NameLookup;
+import coterie.replication.vertx.ShardLoop;
+import coterie.replication.vertx.Sockets;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelException;
+import io.netty.channel.ChannelOption;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.http.HttpConnection;
+import io.vertx.core.http.HttpServer;
+import io.vertx.core.net.ServerSSLOptions;
+import io.vertx.core.net.impl.ConnectionBase;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Listens on a node's client port, with one HTTP server per event loop. The servers share the port.
+ */
+final class HttpListener {
+
+    /** How long requests that have begun may take to be answered once the node stops. */
+    static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
+
+    /** How long their clients may then take to receive the answers. */
+    private static final Duration RECEIPT_TIMEOUT = Duration.ofSeconds(60);
+
+    private final HttpEdge api;
+    private final @Nullable ServerSSLOptions tls;
+    private final List<HttpServer> servers = new ArrayList<>();
+    private final Set<HttpConnection> connections = ConcurrentHashMap.newKeySet();
+
+    HttpListener(HttpEdge api, @Nullable ServerSSLOptions tls) {
+        this.tls = tls;
+        this.api = api;
+    }
+
+    /** Binds the port on the first loops, and tells which it is. */
+    Future<Integer> listen(HostPort address, List<ShardLoop> loops, int count) {
+        return NameLookup.SYSTEM
+                .resolve(address, loops.getFirst().context())
+                .compose(resolved -> bind(resolved, loops, count));
+    }
+
+    private Future<Integer> bind(HostPort address, List<ShardLoop> loops, int count) {
+        Context first = loops.getFirst().context();
+        Future<Integer> bound =
+                listen(address, first)
+                        .onSuccess(port ->
+                                AcceptNotifyingTransport.of(first.owner())
+                                        .watch(port, api::accepted));
+        for (ShardLoop loop : loops.subList(1, count)) {
+            bound =
+                    bound.compose(
+                            port -> listen(new HostPort(address.host(), port), loop.context()));
+        }
+        return bound;
+    }
+
+    private Future<Integer> listen(HostPort address, Context loop) {
+        Promise<Integer> bound = Promise.promise();
+        loop.runOnContext(_ -> {
+            HttpServer server = api.server(tls, this::opened);
+            synchronized (servers) {
+                servers.add(server);
+            }
+            server.listen(Sockets.address(address)).map(HttpServer::actualPort).onComplete(bound);
+        });
+        return bound.future();
+    }
+
+    private void opened(HttpConnection connection) {
+        connections.add(connection);
+        connection.closeHandler(_ -> connections.remove(connection));
+    }
+
+    /** New connections get these certificates. */
+    Future<Void> renew(ServerSSLOptions renewed) {
+        synchronized (servers) {
+            return Future.join(
+                            servers.stream()
+                                    .map(server -> server.updateSSLOptions(renewed, true))
+                                    .toList())
+                    .mapEmpty();
+        }
+    }
+
+    /** Waits until what has begun is answered, and the answers have left. */
+    void drain() throws InterruptedException {
+        await(api::running, RESPONSE_TIMEOUT);
+        await(api::leaving, RECEIPT_TIMEOUT);
+    }
+
+    private static void await(IntSupplier left, Duration timeout) throws InterruptedException {
+        long begun = System.nanoTime();
+        while (left.getAsInt() > 0 && System.nanoTime() - begun < timeout.toNanos()) {
+            Thread.sleep(5);
+        }
+    }
+
+    /** Closes the port and each connection once its request is answered, or after the time. */
+    Future<Void> shutdown(Duration timeout) {
+        synchronized (servers) {
+            return Future.join(servers.stream().map(server -> server.shutdown(timeout)).toList())
+                    .mapEmpty();
+        }
+    }
+
+    /** Ends as a dying process would: clients see their connections reset. */
+    void abort() {
+        for (HttpConnection connection : connections) {
+            if (connection instanceof ConnectionBase base) {
+                reset(base.channel());
+            }
+        }
+    }
+
+    private static void reset(Channel channel) {
+        try {
+            channel.config().setOption(ChannelOption.SO_LINGER, 0);
+        } catch (ChannelException _) {
+            return; // it is closed already
+        }
+        var _ = channel.close();
+    }
+}

@@ -1,0 +1,151 @@
+package coterie.server;
+
+import coterie.config.FileProblem;
+import coterie.config.NodeIdentity;
+import coterie.replication.agreed.HostPort;
+import coterie.replication.agreed.MemberAddress;
+import coterie.replication.cluster.JoinCodec;
+import coterie.replication.cluster.JoinRequest;
+import coterie.replication.cluster.JoinResponse;
+import coterie.replication.vertx.NonMemberCall;
+import coterie.replication.vertx.PeerAuthenticator;
+import coterie.replication.vertx.RejectionReason;
+import coterie.ring.ClusterId;
+import coterie.ring.Member;
+import coterie.storage.codec.MalformedException;
+import io.vertx.core.Vertx;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends this node's join request to a member of a running cluster. It retries while the cluster
+ * cannot accept the request yet. Any other failure aborts start-up.
+ */
+final class JoinClient {
+
+    /** How long it asks again while another change is in progress, or no majority is there. */
+    static final Duration TIMEOUT = Duration.ofMinutes(5);
+
+    private static final Logger LOG = LoggerFactory.getLogger(JoinClient.class);
+    private static final Duration PAUSE = Duration.ofSeconds(1);
+
+    /** Longer than a member takes for an answer. */
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(40);
+
+    private final HostPort contact;
+    private final byte[] query;
+    private final PeerAuthenticator guard;
+
+    private JoinClient(HostPort contact, byte[] query, PeerAuthenticator guard) {
+        this.guard = guard;
+        this.contact = contact;
+        this.query = query;
+    }
+
+    /**
+     * Asks until there is an answer that counts.
+     *
+     * @param cluster the one that the directory belongs to, or null
+     * @throws StartException where this node is not to become a member
+     */
+    static JoinResponse.Joined ask(
+            NodeIdentity identity,
+            NodeIdentity.Join join,
+            @Nullable ClusterId cluster,
+            PeerAuthenticator guard)
+            throws StartException {
+        // Once it is a member the others rely on it, so it should be able to start.
+        mustBeFree(identity.peer(), "listen for peers");
+        mustBeFree(identity.http(), "listen for clients");
+        JoinRequest request = request(identity, join, cluster);
+        JoinClient joining = new JoinClient(join.contact(), JoinCodec.encode(request), guard);
+        Vertx vertx = EventLoops.vertx(1);
+        try {
+            return joining.ask(vertx);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new StartException("cannot join: interrupted", e);
+        } finally {
+            var _ = vertx.close();
+        }
+    }
+
+    private static JoinRequest request(
+            NodeIdentity identity, NodeIdentity.Join join, @Nullable ClusterId cluster) {
+        HostPort peer = Objects.requireNonNullElse(identity.advertisePeer(), identity.peer());
+        HostPort http = Objects.requireNonNullElse(identity.advertiseHttp(), identity.http());
+        return new JoinRequest(
+                new Member(identity.id(), identity.zone(), join.standby() ? 0 : 1),
+                new MemberAddress(peer, http),
+                join.replaces(),
+                cluster,
+                JoinCodec.formats());
+    }
+
+    private static void mustBeFree(HostPort address, String purpose) throws StartException {
+        try (ServerSocket socket = new ServerSocket()) {
+            socket.bind(new InetSocketAddress(address.host(), address.port()));
+        } catch (IOException e) {
+            throw new StartException(
+                    "cannot " + purpose + " at " + address + ": " + FileProblem.reason(e), e);
+        }
+    }
+
+    private JoinResponse.Joined ask(Vertx vertx) throws StartException, InterruptedException {
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        String said = "";
+        while (true) {
+            String trouble;
+            switch (askOnce(vertx)) {
+                case JoinResponse.Joined joined -> {
+                    return joined;
+                }
+                case JoinResponse.Refused rejected -> {
+                    trouble = contact + " says: " + rejected.detail();
+                    if (!rejected.reason().mayPass() || System.nanoTime() - deadline > 0) {
+                        throw new StartException("cannot join: " + trouble);
+                    }
+                }
+            }
+            if (!trouble.equals(said)) {
+                LOG.info("cannot join yet; retrying for {} min: {}", TIMEOUT.toMinutes(), trouble);
+                said = trouble;
+            }
+            Thread.sleep(PAUSE);
+        }
+    }
+
+    private JoinResponse askOnce(Vertx vertx) throws StartException, InterruptedException {
+        try {
+            byte[] answer =
+                    NonMemberCall.ask(vertx, guard, contact, query, RESPONSE_TIMEOUT)
+                            .toCompletionStage()
+                            .toCompletableFuture()
+                            .get();
+            return JoinCodec.decodeAnswer(answer);
+        } catch (MalformedException e) {
+            throw new StartException(
+                    "cannot join: " + contact + " sent an invalid response: " + e.getMessage(), e);
+        } catch (ExecutionException e) {
+            Throwable cause = e.getCause() == null ? e : e.getCause();
+            if (cause instanceof NonMemberCall.Failure failure
+                    && (failure.rejection() == RejectionReason.NO_ANSWER
+                            || failure.rejection() == RejectionReason.OVERLOADED)) {
+                return new JoinResponse.Refused(
+                        JoinResponse.Reason.NOT_AGREED, String.valueOf(failure.getMessage()));
+            }
+            throw new StartException(
+                    "cannot join: "
+                            + cause.getMessage()
+                            + "; it is safe to run the same command again",
+                    cause);
+        }
+    }
+}

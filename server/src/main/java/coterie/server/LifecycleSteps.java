@@ -1,0 +1,51 @@
+package coterie.server;
+
+import io.vertx.core.Future;
+import java.time.Duration;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** Waits, with a timeout, for the asynchronous steps of a node's start-up and shutdown. */
+final class LifecycleSteps {
+
+    static final Duration TIMEOUT = Duration.ofSeconds(20);
+
+    private LifecycleSteps() {}
+
+    /**
+     * What a step of the start comes to.
+     *
+     * @param failure said of it where it fails
+     */
+    static <T> T await(Future<T> step, String failure) throws StartException {
+        try {
+            return step.toCompletionStage()
+                    .toCompletableFuture()
+                    .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        } catch (ExecutionException e) {
+            Throwable cause = e.getCause() == null ? e : e.getCause();
+            throw new StartException(failure + ": " + cause.getMessage(), cause);
+        } catch (TimeoutException e) {
+            throw new StartException(
+                    failure + ": timed out after " + TIMEOUT.toSeconds() + " s", e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new StartException(failure + ": interrupted", e);
+        }
+    }
+
+    /** Waits for a step of the stop, which goes on whether or not it succeeds. */
+    static void quietly(Future<?> step) {
+        try {
+            step.toCompletionStage()
+                    .toCompletableFuture()
+                    .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        } catch (ExecutionException | TimeoutException e) {
+            System.getLogger(LifecycleSteps.class.getName())
+                    .log(System.Logger.Level.DEBUG, "while stopping", e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,153 @@
+package coterie.server;
+
+import coterie.consensus.LogState;
+import coterie.replication.agreed.HostPort;
+import coterie.replication.paxos.DurableStateCodec;
+import coterie.replication.shard.StateStore;
+import coterie.ring.NodeId;
+import coterie.storage.Mailbox;
+import coterie.storage.codec.Input;
+import coterie.storage.codec.MalformedException;
+import coterie.storage.codec.Output;
+import coterie.storage.lmdb.DurableFile;
+import java.io.IOException;
+import java.util.Collections;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The file in which a node persists its state of the metadata log. It contains a format version,
+ * the initial members with their addresses at bootstrap (none if this node joined later), and the
+ * log state.
+ */
+final class MetadataLogFile implements StateStore {
+
+    private static final Logger LOG = LoggerFactory.getLogger(MetadataLogFile.class);
+    private static final int FORMAT = 1;
+
+    private final FileStateStore saved;
+    private final Content content;
+
+    /**
+     * The content of the file.
+     *
+     * @param initialMembers the initial members with which the cluster was bootstrapped
+     */
+    record Content(SortedMap<NodeId, HostPort> initialMembers, LogState state) {
+        Content {
+            initialMembers = Collections.unmodifiableSortedMap(new TreeMap<>(initialMembers));
+        }
+    }
+
+    /**
+     * @param content what the file holds
+     * @param mailbox where it is told that a state is durable
+     */
+    MetadataLogFile(DurableFile file, Content content, Mailbox mailbox) {
+        this.saved = new FileStateStore(file, "the cluster metadata file", mailbox);
+        this.content = content;
+    }
+
+    /**
+     * What the file holds, or null where there is none, or it is damaged.
+     *
+     * @throws StartException where the file cannot be read, or is of a newer version
+     */
+    static @Nullable Content find(DurableFile file) throws StartException {
+        try {
+            return switch (file.read()) {
+                case DurableFile.Sound sound -> decode(sound.bytes());
+                case DurableFile.Damaged _ -> {
+                    LOG.warn(
+                            "this node's cluster metadata is corrupt; it will be fetched from the other members");
+                    yield null;
+                }
+                case DurableFile.Absent _ -> null;
+            };
+        } catch (MalformedException e) {
+            throw new StartException(
+                    "this version cannot read the cluster metadata file in the data directory: "
+                            + e.getMessage(),
+                    e);
+        } catch (IOException e) {
+            throw unusable(e);
+        }
+    }
+
+    /**
+     * Has the file hold this, whatever it held.
+     *
+     * @param beginning of a node that has taken no part yet, with a new incarnation
+     * @throws StartException where the file cannot be written
+     */
+    static void begin(DurableFile file, Content beginning) throws StartException {
+        try {
+            file.write(encode(beginning));
+        } catch (IOException e) {
+            throw unusable(e);
+        }
+    }
+
+    private static StartException unusable(IOException e) {
+        return new StartException(
+                "the cluster metadata file in the data directory cannot be used: " + e.getMessage(),
+                e);
+    }
+
+    /** The bytes that say this. */
+    static byte[] encode(Content content) {
+        return encode(content.initialMembers(), DurableStateCodec.encode(content.state()));
+    }
+
+    private static byte[] encode(SortedMap<NodeId, HostPort> initialMembers, byte[] state) {
+        Output out = new Output();
+        out.u8(FORMAT);
+        out.varint(initialMembers.size());
+        initialMembers.forEach((id, address) -> {
+            out.text(id.value());
+            out.text(address.toString());
+        });
+        out.bytes(state);
+        return out.toBytes();
+    }
+
+    /** What these bytes say. */
+    static Content decode(byte[] bytes) throws MalformedException {
+        Input in = new Input(bytes);
+        int format = in.u8();
+        if (format != FORMAT) {
+            throw new MalformedException("it has format " + format + ", not " + FORMAT);
+        }
+        TreeMap<NodeId, HostPort> initialMembers = new TreeMap<>();
+        try {
+            for (int left = in.count(2); left > 0; left--) {
+                initialMembers.put(new NodeId(in.text()), HostPort.parse(in.text()));
+            }
+        } catch (IllegalArgumentException e) {
+            throw new MalformedException(String.valueOf(e.getMessage()));
+        }
+        return new Content(initialMembers, DurableStateCodec.decode(in.bytes(in.remaining())));
+    }
+
+    /**
+     * Where the disk is full, or fails for a while, the node has no say in the agreement until it
+     * has recovered; values are served meanwhile.
+     */
+    @Override
+    public void save(byte[] state, Runnable durable) {
+        saveAfter(() -> {}, state, durable);
+    }
+
+    /** See {@link FileStateStore#saveAfter}. */
+    void saveAfter(FileStateStore.Write first, byte[] state, Runnable durable) {
+        saved.saveAfter(first, encode(content.initialMembers(), state), durable);
+    }
+
+    /** Nothing is written any more once this has returned. */
+    void abandon() {
+        saved.abandon();
+    }
+}

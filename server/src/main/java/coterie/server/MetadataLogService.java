@@ -1,0 +1,250 @@
+package coterie.server;
+
+import coterie.config.FileProblem;
+import coterie.config.NodeIdentity;
+import coterie.consensus.Snapshot;
+import coterie.replication.agreed.ClusterMetadata;
+import coterie.replication.agreed.HostPort;
+import coterie.replication.agreed.MemberAddress;
+import coterie.replication.agreed.MetadataCodec;
+import coterie.replication.cluster.DiskRegistration;
+import coterie.replication.cluster.DiskRegistry;
+import coterie.replication.cluster.MetadataLog;
+import coterie.replication.cluster.MetadataLogListener;
+import coterie.replication.cluster.StartupProposals;
+import coterie.replication.paxos.PaxosLog;
+import coterie.replication.vertx.PeerStatus;
+import coterie.replication.vertx.PeerTransport;
+import coterie.replication.vertx.ShardLoop;
+import coterie.ring.ClusterId;
+import coterie.ring.Member;
+import coterie.ring.MemberState;
+import coterie.ring.NodeId;
+import coterie.storage.codec.MalformedException;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Connects a node to the metadata log. It persists the log in the data directory, and updates the
+ * transport when the metadata changes. It also ensures that the metadata contains this node's
+ * addresses and a unique cluster id.
+ */
+final class MetadataLogService implements MetadataLogListener {
+
+    private static final Logger LOG = LoggerFactory.getLogger(MetadataLogService.class);
+
+    /** How long whoever has left is let in: longer than it takes to end its requests. */
+    private static final Duration LINGER_TIMEOUT = HttpListener.RESPONSE_TIMEOUT.plusSeconds(5);
+
+    private final NodeId self;
+    private final MemberAddress own;
+    private final PeerTransport transport;
+    private final Map<Enum<?>, Counter> events = new HashMap<>();
+    private final Counter notUnderstood;
+    private final MetadataLogFile file;
+    private final ShardLoop loop;
+    private final MetadataLog metadataLog;
+    private final SortedMap<NodeId, HostPort> known = new TreeMap<>();
+    private final SortedMap<NodeId, HostPort> leavers = new TreeMap<>();
+    private SortedMap<NodeId, MemberState> before = Collections.emptySortedMap();
+    private final Storage storage;
+    private final boolean holdsUpgrade;
+    private final String zone;
+
+    MetadataLogService(
+            NodeIdentity identity,
+            MemberAddress own,
+            Storage storage,
+            MetadataLogFile.Content found,
+            PeerTransport transport,
+            MeterRegistry registry,
+            boolean holdsUpgrade) {
+        this.storage = storage;
+        this.holdsUpgrade = holdsUpgrade;
+        this.self = identity.id();
+        this.own = own;
+        this.transport = transport;
+        // All of them are there from the start, so that an alert sees the first of its kind.
+        for (Enum<?> event : PaxosLog.EVENTS) {
+            events.put(
+                    event,
+                    Counter.builder("coterie.consensus.events")
+                            .description("Events of the metadata log, by kind")
+                            .tag("event", event.name().toLowerCase(Locale.ROOT).replace('_', '-'))
+                            .register(registry));
+        }
+        this.notUnderstood =
+                Counter.builder("coterie.consensus.not.understood")
+                        .description("Commands and snapshots that this version cannot read")
+                        .register(registry);
+        this.loop = transport.shards().getFirst();
+        this.file = new MetadataLogFile(storage.metadataLog(), found, loop.mailbox());
+        this.metadataLog =
+                new MetadataLog(self, found.state(), this::save, loop.environment(), this);
+        this.zone =
+                found.initialMembers().containsKey(self) ? identity.zone() : Member.DEFAULT_ZONE;
+        try {
+            label(state());
+        } catch (IOException e) {
+            // The other members reject an older version in any case, and each save tries again.
+            LOG.warn("the data directory's label cannot be updated yet: {}", FileProblem.reason(e));
+        }
+        agreed(state());
+    }
+
+    /**
+     * The node acts on new metadata only once it is saved. Writing the label as part of the save
+     * thus locks older versions out before anything is stored that they would drop.
+     */
+    private void save(byte[] log, Runnable durable) {
+        ClusterMetadata learned = decode(metadataLog.snapshot());
+        file.saveAfter(() -> label(learned), log, durable);
+    }
+
+    private static ClusterMetadata decode(Snapshot learned) {
+        try {
+            return MetadataCodec.decodeState(learned.state().toArray());
+        } catch (MalformedException e) {
+            throw new IllegalStateException("this node cannot read its own metadata", e);
+        }
+    }
+
+    /** Makes versions that cannot read this state reject the data directory. It may sync. */
+    private void label(ClusterMetadata state) throws IOException {
+        int format = MetadataCodec.formatOf(state);
+        if (format == MetadataCodec.NEWEST_STATE_FORMAT) {
+            storage.useNewestFormat();
+        } else if (format > MetadataCodec.STATE_FORMAT) {
+            storage.finishUpgrade();
+        }
+    }
+
+    /** Gives all that is agreed on, on the first loop. */
+    void present(Consumer<Snapshot> listener) {
+        loop.mailbox().post(() -> listener.accept(metadataLog.snapshot()));
+    }
+
+    MetadataLog metadataLog() {
+        return metadataLog;
+    }
+
+    /** Has the copies of strong keys and this node's disk agreed on. Before the start. */
+    DiskRegistry diskRegistry(int copies) {
+        return new DiskRegistration(
+                self,
+                metadataLog,
+                loop.environment(),
+                copies,
+                () -> allPeers(PeerStatus::knowsDisks));
+    }
+
+    /** What is agreed on, as far as this node knows. */
+    ClusterMetadata state() {
+        ClusterMetadata state = metadataLog.state();
+        if (state == null) {
+            throw new IllegalStateException("every node knows with what it began");
+        }
+        return state;
+    }
+
+    /** Begins to see to its own addresses, and a founder to its zone. */
+    void start() {
+        StartupProposals proposals = new StartupProposals(self, metadataLog, loop.environment());
+        ClusterId id = new ClusterId(HexFormat.of().toHexDigits(new SecureRandom().nextLong()));
+        loop.mailbox()
+                .post(() -> {
+                    proposals.address(own);
+                    proposals.clusterId(id, () -> allPeers(PeerStatus::knowsOwnIds));
+                    proposals.zone(zone);
+                });
+    }
+
+    private boolean allPeers(Predicate<PeerStatus> supports) {
+        return !holdsUpgrade && transport.peers().stream().allMatch(supports);
+    }
+
+    void abandon() {
+        file.abandon();
+    }
+
+    @Override
+    public void agreed(ClusterMetadata state) {
+        if (MetadataCodec.formatOf(state) == MetadataCodec.NEWEST_STATE_FORMAT) {
+            transport.useNewestFormat();
+        }
+        followMembers(state);
+    }
+
+    /**
+     * Whoever has left in order is still spoken with for a while: it is to hear that it may go, and
+     * to end the requests that it has begun. A standby leaves in a single step; if it is there, it
+     * is not known whether it left or was removed, and is of no account.
+     */
+    private void followMembers(ClusterMetadata state) {
+        Set<NodeId> former = new TreeSet<>(state.membership().former());
+        known.forEach((id, peer) -> {
+            if (former.contains(id) && mayLinger(id)) {
+                leavers.put(id, peer);
+                loop.environment().after(LINGER_TIMEOUT.toNanos(), () -> turnAway(id));
+            }
+        });
+        known.clear();
+        state.addresses().forEach((id, address) -> known.put(id, address.peer()));
+        before = state.membership().states();
+        Map<NodeId, HostPort> members = new TreeMap<>(known);
+        members.putAll(leavers);
+        former.removeAll(leavers.keySet());
+        transport.membersAre(members, former);
+        transport.clusterIs(state.id());
+    }
+
+    private boolean mayLinger(NodeId id) {
+        MemberState what = before.get(id);
+        return what == MemberState.LEAVING
+                || (what == MemberState.STANDBY
+                        && transport.peers().stream()
+                                .anyMatch(peer -> peer.id().equals(id) && peer.connected()));
+    }
+
+    private void turnAway(NodeId leaver) {
+        leavers.remove(leaver);
+        followMembers(state());
+    }
+
+    @Override
+    public boolean allSupportNewestFormat(List<NodeId> dead) {
+        return allPeers(peer ->
+                peer.knowsNewestFormat() || (dead.contains(peer.id()) && !peer.connected()));
+    }
+
+    @Override
+    public void happened(Enum<?> event) {
+        Counter counter = events.get(event);
+        if (counter != null) {
+            counter.increment();
+        }
+    }
+
+    @Override
+    public void notUnderstood(String why) {
+        LOG.warn("skipped in the metadata log: {}", why);
+        notUnderstood.increment();
+    }
+}

@@ -1,0 +1,127 @@
+package coterie.server;
+
+import coterie.replication.shard.Event;
+import coterie.replication.shard.EventListener;
+import coterie.replication.vertx.PeerTransport;
+import coterie.telemetry.Meters;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
+import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
+import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
+import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
+import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
+import io.micrometer.core.instrument.binder.system.UptimeMetrics;
+import java.util.EnumMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.atomic.LongAdder;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Counts shard events, and exposes them and the node's other statistics as metrics. Thread-safe.
+ */
+final class NodeMetrics implements EventListener {
+
+    private static final Logger LOG = LoggerFactory.getLogger(NodeMetrics.class);
+
+    private final Map<Event, LongAdder> counts = new EnumMap<>(Event.class);
+
+    private final PurgeWatermark mark;
+
+    NodeMetrics(MeterRegistry registry, PurgeWatermark mark) {
+        this.mark = mark;
+        Meters meters = new Meters(registry);
+        for (Event event : Event.values()) {
+            LongAdder count = new LongAdder();
+            counts.put(event, count);
+            String kind = event.name().toLowerCase(Locale.ROOT).replace('_', '-');
+            meters.counter("coterie.events", "Shard events, by kind", count::sum, "event", kind);
+        }
+    }
+
+    @Override
+    public void happened(Event event) {
+        if (event == Event.TOMBSTONE_COLLECTED || event == Event.CONTEXT_SHORTENED) {
+            mark.collected();
+        }
+        if (event == Event.FOLDER_ROLLED_BACK) {
+            LOG.warn(
+                    "the data directory is older than the state that other members remember: it was"
+                            + " restored from a copy or rolled back. The node does not count for strict"
+                            + " reads until it has been repaired");
+        }
+        LongAdder count = counts.get(event);
+        if (count != null) {
+            count.increment();
+        }
+    }
+
+    /** Shows what the transport counts. */
+    static void show(PeerTransport transport, MeterRegistry registry) {
+        Meters meters = new Meters(registry);
+        meters.counter(
+                "coterie.peer.frames.in",
+                "Messages received from peers",
+                () -> transport.statistics().framesIn());
+        meters.counter(
+                "coterie.peer.frames.out",
+                "Messages sent to peers",
+                () -> transport.statistics().framesOut());
+        meters.counter(
+                "coterie.peer.bytes.in",
+                "Bytes received from peers, including handshakes",
+                () -> transport.statistics().bytesIn());
+        meters.counter(
+                "coterie.peer.bytes.out",
+                "Bytes of messages sent to peers",
+                () -> transport.statistics().bytesOut());
+        meters.counter(
+                "coterie.peer.writes",
+                "Writes to peer sockets, each with one or more messages",
+                () -> transport.statistics().writes());
+        meters.counter(
+                "coterie.peer.malformed.frames",
+                "Malformed or oversized frames; each closed its connection",
+                () -> transport.statistics().malformedFrames());
+        meters.counter(
+                "coterie.peer.unknown.messages",
+                "Messages of a kind that only a newer version knows",
+                () -> transport.statistics().unknownMessages());
+        meters.counter(
+                "coterie.peer.dropped.sends",
+                "Messages not sent: no connection, a full queue, or too long for the peer",
+                () -> transport.statistics().droppedSends());
+        meters.counter(
+                "coterie.peer.refused.handshakes",
+                "Peer connections that this node rejected",
+                () ->
+                        transport.statistics().rejectedHandshakes().values().stream()
+                                .mapToLong(Long::longValue)
+                                .sum());
+        meters.gauge(
+                "coterie.peers.unreachable",
+                "Members to which this node has no connection",
+                () -> transport.peers().stream().filter(peer -> !peer.connected()).count());
+        meters.gauge(
+                "coterie.peer.connections",
+                "Connections to peers that passed the handshake",
+                () -> transport.statistics().outgoingConnections());
+    }
+
+    /**
+     * Shows how the process is.
+     *
+     * @return to be closed with the node, since the process keeps whoever listens to its collector
+     */
+    static JvmGcMetrics showProcess(MeterRegistry registry) {
+        JvmGcMetrics collections = new JvmGcMetrics();
+        collections.bindTo(registry);
+        new JvmMemoryMetrics().bindTo(registry);
+        new JvmThreadMetrics().bindTo(registry);
+        new ProcessorMetrics().bindTo(registry);
+        new FileDescriptorMetrics().bindTo(registry);
+        new UptimeMetrics().bindTo(registry);
+        return collections;
+    }
+}

@@ -1,0 +1,22 @@
+package coterie.storage;
+
+/**
+ * An update that removes a hint if it is still unreadable. It records a pending repair ({@link
+ * PendingRepair}), so that anti-entropy repair delivers the data instead. If only the hint's row in
+ * the order index is corrupt, that row is rewritten. The engine submits this update itself when it
+ * finds a corrupt hint.
+ *
+ * @param order the hint's order number
+ */
+public record DiscardCorruptHint(long order) implements Update {
+
+    @Override
+    public Change apply(RecordLookup held, DotSource dots) {
+        return held instanceof RecordLookup.Damaged ? Change.Remove.REMOVE : Change.Differs.DIFFERS;
+    }
+
+    @Override
+    public boolean mayUseReserve() {
+        return true;
+    }
+}

@@ -1,0 +1,27 @@
+package coterie.storage;
+
+import coterie.ring.Key;
+import coterie.storage.merkle.VersionDigest;
+
+/**
+ * The precondition of a conditional update: a key must still have the version that was read
+ * earlier.
+ *
+ * @param digest the digest of that version
+ */
+public record ExpectedVersion(Key key, VersionDigest digest) {
+
+    /** This version of the key. */
+    public static ExpectedVersion of(Key key, StoredRecord record) {
+        return new ExpectedVersion(key, digestOf(key, record));
+    }
+
+    private static VersionDigest digestOf(Key key, StoredRecord record) {
+        return VersionDigest.of(key, record.siblings(), record.copies());
+    }
+
+    /** Whether the record is the version that was seen. */
+    boolean is(StoredRecord record) {
+        return digestOf(key, record).equals(digest);
+    }
+}

@@ -1,0 +1,36 @@
+package coterie.storage;
+
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import java.util.Comparator;
+
+/**
+ * A durable marker that a partition needs anti-entropy repair with a peer. The two replicas may
+ * differ, and only a full comparison can tell.
+ *
+ * @param partition the partition to repair
+ * @param peer the replica to compare with
+ * @param reason why the repair is needed
+ */
+public record PendingRepair(PartitionId partition, NodeId peer, Reason reason)
+        implements Comparable<PendingRepair> {
+
+    /** The reason why a repair is pending. The constants are in their on-disk order. */
+    public enum Reason {
+        /** The peer may lack something for which this shard kept no hint, or lost it. */
+        MISSED_HINT,
+        /** This shard may have forgotten something that the peer holds. */
+        EMPTY_START
+    }
+
+    private static final Comparator<PendingRepair> ORDER =
+            Comparator.comparing(PendingRepair::partition)
+                    .thenComparing(PendingRepair::reason)
+                    .thenComparing(PendingRepair::peer);
+
+    /** Orders by partition, reason and peer. */
+    @Override
+    public int compareTo(PendingRepair other) {
+        return ORDER.compare(this, other);
+    }
+}

@@ -1,0 +1,30 @@
+package coterie.storage;
+
+import java.util.List;
+
+/** A change to a shard's pending repairs. */
+public sealed interface PendingRepairChange {
+
+    /** Marks a repair as pending from this commit on. */
+    record Note(PendingRepair owed) implements PendingRepairChange {}
+
+    /**
+     * Clears a pending repair after a comparison of the shard as of a given commit. The repair
+     * stays pending if a later commit marked it again.
+     *
+     * @param asOfCommit the number of that commit
+     */
+    record Settle(PendingRepair owed, long asOfCommit) implements PendingRepairChange {}
+
+    /**
+     * Records the repairs that an empty start requires, and clears the shard's started-empty flag.
+     * Both happen in one commit, so that a crash cannot separate them.
+     */
+    record AcknowledgeStart(List<PendingRepair> owed) implements PendingRepairChange {}
+
+    /**
+     * Records that the shard has lost data, because peers remember a later state of it. The shard
+     * takes a new incarnation, and counts as started empty until that is acknowledged.
+     */
+    record Forgot() implements PendingRepairChange {}
+}

@@ -1,0 +1,107 @@
+package coterie.storage.core;
+
+import java.util.random.RandomGenerator;
+
+/**
+ * Tracks how much data is in the commit log but not yet being flushed to LMDB. Only the writer uses
+ * it.
+ *
+ * <p>Each flush starts at a new random threshold between 80% and 100% of the limit. The replicas of
+ * a key receive the same writes, so without this jitter they would all flush at once, and every
+ * quorum would include a busy replica.
+ */
+final class FlushTrigger {
+
+    /**
+     * How many times as long as what gathers in memory the log may be before LMDB takes over what
+     * is in it: hot keys fill it alone.
+     */
+    static final int LOG_FACTOR = 4;
+
+    /**
+     * The most rows of a batch, whatever the memory. Each may take a page, and a stop, a backup and
+     * a start after a crash wait for them all.
+     */
+    static final int MAX_ROWS = 1 << 17;
+
+    /**
+     * So long may a record wait for its batch to begin for each step of memory, or a large memory
+     * would never fill.
+     */
+    static final long AGE_STEP_NANOS = 5_000_000_000L;
+
+    private static final long AGE_STEP_BYTES = 16L << 20;
+
+    private static final long MAX_AGE_STEPS = 12;
+
+    private static final double MIN_PART = .8;
+
+    private final WriteBuffers layers;
+    private final long memoryBytes;
+    private final long ageNanos;
+    private final RandomGenerator random;
+    private double part;
+    private long loggedBytes;
+    private long activeSince;
+
+    /**
+     * @param memoryBytes how much may gather in memory
+     */
+    FlushTrigger(WriteBuffers layers, long memoryBytes, RandomGenerator random) {
+        this.layers = layers;
+        this.memoryBytes = memoryBytes;
+        this.ageNanos = AGE_STEP_NANOS * Math.clamp(memoryBytes / AGE_STEP_BYTES, 1, MAX_AGE_STEPS);
+        this.random = random;
+        this.part = drawn();
+    }
+
+    private double drawn() {
+        return random.nextDouble(MIN_PART, 1);
+    }
+
+    /** A group is about to go into the log. */
+    void grows(long now) {
+        if (!layers.isActive()) {
+            activeSince = now;
+        }
+    }
+
+    /** So much of the log was written. */
+    void grew(long bytes) {
+        loggedBytes += bytes;
+    }
+
+    /** LMDB takes over what there is. */
+    void isTaken() {
+        loggedBytes = 0;
+        part = drawn();
+    }
+
+    /** Whether it is time for LMDB to take over what there is. */
+    boolean isDue(long now) {
+        return fill() >= part || now - activeSince >= part * ageNanos;
+    }
+
+    /** How long it takes until then, if nothing comes. */
+    long dueNanos(long now) {
+        return isDue(now) ? 0 : activeSince + (long) (part * ageNanos) + 1 - now;
+    }
+
+    /** Whether no more may gather before LMDB has taken over what it has begun with. */
+    boolean isFull() {
+        return fill() >= 1;
+    }
+
+    /** The share of the nearest bound that is reached: of memory, of rows or of the log. */
+    double fill() {
+        return Math.max(
+                (double) layers.activeRows() / MAX_ROWS,
+                Math.max((double) layers.activeBytes(), (double) loggedBytes / LOG_FACTOR)
+                        / memoryBytes);
+    }
+
+    /** How long a record may stay in the log before LMDB begins to take it over. */
+    long ageNanos() {
+        return ageNanos;
+    }
+}

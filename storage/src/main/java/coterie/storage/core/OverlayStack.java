@@ -1,0 +1,58 @@
+package coterie.storage.core;
+
+import coterie.storage.RecordLookup;
+import coterie.storage.table.Row;
+import coterie.storage.table.ShardTable;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The stack of in-memory overlays above LMDB at one moment. A reader takes the stack first and an
+ * LMDB snapshot second, so it misses nothing that existed when it began.
+ *
+ * @param layers the overlays, newest first
+ */
+record OverlayStack(List<Overlay> layers) {
+
+    /** Nothing does. */
+    static final OverlayStack NOTHING = new OverlayStack(List.of());
+
+    /** The same with another layer over it. */
+    OverlayStack under(Overlay newest) {
+        List<Overlay> all = new ArrayList<>(layers.size() + 1);
+        all.add(newest);
+        all.addAll(layers);
+        return new OverlayStack(all);
+    }
+
+    /** The record under a key, or null if LMDB has the last word. */
+    @Nullable RecordLookup get(byte[] recordKey) {
+        for (Overlay layer : layers) {
+            RecordLookup held = layer.record(recordKey);
+            if (held != null) {
+                return held;
+            }
+        }
+        return null;
+    }
+
+    /** The row under a key, or null if LMDB has the last word. */
+    @Nullable Row row(ShardTable table, byte[] key) {
+        for (Overlay layer : layers) {
+            Row row = layer.row(table, key);
+            if (row != null) {
+                return row;
+            }
+        }
+        return null;
+    }
+
+    /** The keys of a table's rows from one on, in order; those of removed rows too. */
+    Iterator<byte[]> keys(ShardTable table, byte[] from) {
+        List<Iterator<byte[]>> runs = new ArrayList<>();
+        layers.forEach(layer -> runs.addAll(layer.keys(table, from)));
+        return new MergingIterator(runs);
+    }
+}

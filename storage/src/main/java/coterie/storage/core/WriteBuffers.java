@@ -1,0 +1,194 @@
+package coterie.storage.core;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.locks.StampedLock;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The in-memory write buffers above LMDB. From top to bottom they are the applied updates that
+ * await their sync, the <em>active</em> memtable of rows synced in the commit log, and the
+ * <em>frozen</em> memtable that is being flushed to LMDB.
+ *
+ * <p>Only the writer changes them. Readers take an {@link OverlayStack}, which stays valid across
+ * later freezes and commits.
+ */
+final class WriteBuffers {
+
+    private final boolean unsyncedShows;
+    private final StampedLock lock = new StampedLock();
+    private final KeyedHash hash;
+    private WriteBatch unsynced = new WriteBatch();
+    private Memtable active;
+    private @Nullable Memtable frozen;
+    private long syncedRecords;
+    private volatile long visibleRecords;
+    private volatile OverlayStack synced = OverlayStack.NOTHING;
+    private volatile OverlayStack visible = OverlayStack.NOTHING;
+
+    /**
+     * @param unsyncedShows whether readers see what a crash may take back: in async durability
+     * @param records how many LMDB holds
+     */
+    WriteBuffers(boolean unsyncedShows, long records, KeyedHash hash) {
+        this.unsyncedShows = unsyncedShows;
+        this.syncedRecords = records;
+        this.hash = hash;
+        this.active = new Memtable(hash);
+        publish();
+    }
+
+    private void publish() {
+        List<Overlay> layers = new ArrayList<>();
+        layers.add(active);
+        if (frozen != null) {
+            layers.add(frozen);
+        }
+        synced = new OverlayStack(List.copyOf(layers));
+        if (unsyncedShows) {
+            layers.addFirst(unsynced);
+        }
+        visible = new OverlayStack(List.copyOf(layers));
+        count();
+    }
+
+    private void count() {
+        visibleRecords = syncedRecords + (unsyncedShows ? unsynced.surplus() : 0);
+    }
+
+    /** How many records readers may find. From any thread. */
+    long records() {
+        return visibleRecords;
+    }
+
+    /** What is synced: what the trees show, and what the tables of hints and tombstones do. */
+    OverlayStack synced() {
+        return synced;
+    }
+
+    /** What readers of records look at before LMDB. */
+    OverlayStack visible() {
+        return visible;
+    }
+
+    /** Where the writer applies what it takes. */
+    WriteBatch unsynced() {
+        return unsynced;
+    }
+
+    /** Applies to what readers may look at together. */
+    void apply(Runnable changes) {
+        if (unsyncedShows) {
+            locked(changes);
+            count();
+        } else {
+            changes.run();
+        }
+    }
+
+    /** What was applied is lost. */
+    void drop() {
+        unsynced = new WriteBatch();
+        publish();
+    }
+
+    /**
+     * What was applied is synced.
+     *
+     * @param entry its bytes in the log
+     * @param andThen what belongs to it, for {@link #together}
+     */
+    void seal(ByteBuffer entry, Runnable andThen) {
+        locked(() -> {
+            active.cover(entry);
+            syncedRecords += unsynced.surplus();
+            andThen.run();
+            unsynced = new WriteBatch();
+            publish();
+        });
+    }
+
+    /** Sets what is active apart, for LMDB. Only while nothing is frozen. */
+    Memtable freeze() {
+        if (frozen != null) {
+            throw new IllegalStateException("there is a frozen memtable");
+        }
+        Memtable freezing = active;
+        frozen = freezing;
+        active = new Memtable(hash);
+        publish();
+        return freezing;
+    }
+
+    /** LMDB holds what was frozen. */
+    void thaw() {
+        frozen = null;
+        publish();
+    }
+
+    /** Whether anything is active. */
+    boolean isActive() {
+        return !active.isEmpty();
+    }
+
+    /** Whether anything is synced that LMDB may not hold. From any thread. */
+    boolean isOverTables() {
+        return synced.layers().stream().anyMatch(layer -> !layer.isEmpty());
+    }
+
+    /** About what is active takes. */
+    long activeBytes() {
+        return active.bytes();
+    }
+
+    /** The same with all that was written over. */
+    long activeWrittenBytes() {
+        return active.writtenBytes();
+    }
+
+    /** How many records, cells and hints are active. */
+    int activeRows() {
+        return active.scatteredRows();
+    }
+
+    /**
+     * About what LMDB does not hold, synced or not. What was written over counts, or the log of a
+     * few hot keys would take all the room of a small disk.
+     */
+    long bytes() {
+        Memtable present = frozen;
+        return unsynced.bytes() + active.diskBytes() + (present == null ? 0 : present.diskBytes());
+    }
+
+    private void locked(Runnable change) {
+        long stamp = lock.writeLock();
+        try {
+            change.run();
+        } finally {
+            lock.unlockWrite(stamp);
+        }
+    }
+
+    /**
+     * Reads several keys so that no group of updates is half among them: whoever takes a hint over
+     * into a record and then removes it hides it from nobody. It is run again if a group came in
+     * between, and then holds up the next one.
+     */
+    <T> T together(Supplier<T> read) {
+        long stamp = lock.tryOptimisticRead();
+        if (stamp != 0) {
+            T result = read.get();
+            if (lock.validate(stamp)) {
+                return result;
+            }
+        }
+        stamp = lock.readLock();
+        try {
+            return read.get();
+        } finally {
+            lock.unlockRead(stamp);
+        }
+    }
+}

@@ -1,0 +1,235 @@
+package coterie.storage.lmdb;
+
+import coterie.ring.ClusterId;
+import coterie.ring.NodeId;
+import coterie.ring.Partitioner;
+import coterie.storage.Mailbox;
+import coterie.storage.ShardMap;
+import coterie.storage.core.Engine;
+import coterie.storage.core.StorageSettings;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileTime;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.random.RandomGenerator;
+
+/**
+ * The data directory of a node. It contains a label that identifies its owner, a lock file, and one
+ * subdirectory per shard: {@code shard-0}, {@code shard-1} and so on.
+ *
+ * <p>Not thread-safe.
+ */
+public final class DataDirectory implements AutoCloseable {
+
+    static final String SHARD_PREFIX = "shard-";
+    static final String AGREEMENT_NAME = "coterie.agreement";
+    static final String LIVES_NAME = "coterie.lives";
+    static final String ADDRESS_NAME = "coterie.address";
+
+    /**
+     * The part of the memory in which records of all shards may gather before they go into LMDB:
+     * the half of what they take at most.
+     */
+    private static final int MEMORY_PART = 8;
+
+    private static final long MIN_OVERLAY_BYTES = 1 << 20;
+
+    private final Path path;
+    private volatile DirectoryLabel label;
+    private final StorageSettings settings;
+    private final RandomGenerator random;
+    private final FileChannel lockFile;
+    private final Semaphore turns;
+    private final List<LmdbShard> shards = new ArrayList<>();
+
+    DataDirectory(
+            Path path,
+            DirectoryLabel label,
+            StorageSettings settings,
+            RandomGenerator random,
+            FileChannel lockFile) {
+        this.path = path;
+        this.label = label;
+        this.settings = settings;
+        this.random = random;
+        this.lockFile = lockFile;
+        // A shard is made for each core, and its event loop wants as much of it as its writer.
+        this.turns = new Semaphore((label.shards().shards() + 1) / 2, true);
+    }
+
+    /**
+     * Opens a node's directory, and makes it if there is none or an empty one.
+     *
+     * @param settings whose number of shards is heard only if the directory is made now
+     * @throws DirectoryRejectedException if it is in use, damaged, of a newer format, or not of
+     *     this node and cluster
+     * @throws IOException if it cannot be read or written
+     */
+    public static DataDirectory open(
+            Path path, ClusterId cluster, NodeId node, StorageSettings settings)
+            throws IOException {
+        return open(path, cluster, node, settings, new SecureRandom());
+    }
+
+    static DataDirectory open(
+            Path path,
+            ClusterId cluster,
+            NodeId node,
+            StorageSettings settings,
+            RandomGenerator random)
+            throws IOException {
+        LockedDirectory claimed = LockedDirectory.claim(path);
+        try {
+            return claimed.open(cluster, node, settings, random);
+        } catch (IOException | RuntimeException e) {
+            claimed.close();
+            throw e;
+        }
+    }
+
+    /** Which of its shards has a partition, as it was fixed when the directory was made. */
+    public ShardMap shardMap() {
+        return label.shards();
+    }
+
+    /** From now on older programs reject the directory, since it may hold what they would drop. */
+    public void finishUpgrade() throws IOException {
+        label = label.renew(path, DirectoryLabel.FORMAT_OF_SECOND_RELEASE);
+    }
+
+    /** From now on version 0.2.0 rejects the directory, since it would skip metadata commands. */
+    public void useNewestFormat() throws IOException {
+        label = label.renew(path, DirectoryLabel.FORMAT);
+    }
+
+    /** The random id of this very directory. */
+    public long directoryId() {
+        return label.directoryId();
+    }
+
+    /**
+     * A number, never 0, that survives renaming the directory but not copying it file by file. It
+     * is derived from the inode and creation time of the lock file, which is never written.
+     */
+    public long fileIdentity() throws IOException {
+        Path lock = path.resolve(LockedDirectory.LOCK_NAME);
+        long inode = ((Number) Files.getAttribute(lock, "unix:ino")).longValue();
+        FileTime created = Files.readAttributes(lock, BasicFileAttributes.class).creationTime();
+        return (inode * 0x9E37_79B9_7F4A_7C15L + created.to(TimeUnit.MICROSECONDS)) | 1;
+    }
+
+    /** The file for what this node knows of the cluster's agreement. */
+    public DurableFile metadataLog() {
+        return new DurableFile(path, AGREEMENT_NAME);
+    }
+
+    /** The file for what this node remembers of its own lives and of other members'. */
+    public DurableFile lives() {
+        return new DurableFile(path, LIVES_NAME);
+    }
+
+    /** The file for where this node was found at its last start. */
+    public DurableFile address() {
+        return new DurableFile(path, ADDRESS_NAME);
+    }
+
+    /** The file for when this node last forgot a deletion. */
+    public DurableFile collected() {
+        return new DurableFile(path, "coterie.collected");
+    }
+
+    /** Its open shards as they are now. From any thread, one image at a time. */
+    public DirectorySnapshot image() throws IOException {
+        return DirectorySnapshot.of(path, List.copyOf(shards));
+    }
+
+    /** The buckets of which its open shards have records, or listed cells. From any thread. */
+    public SortedSet<String> buckets(boolean ofCells) throws IOException {
+        SortedSet<String> buckets = new TreeSet<>();
+        for (LmdbShard shard : List.copyOf(shards)) {
+            buckets.addAll(shard.engine().buckets(ofCells));
+        }
+        return buckets;
+    }
+
+    /** The release that made it, from 1. */
+    public int madeBy() {
+        return label.release();
+    }
+
+    /** The directory. */
+    public Path path() {
+        return path;
+    }
+
+    /**
+     * Opens a shard, and starts its threads. A shard is opened once, and closed through its engine.
+     *
+     * @param shard from 0 to the number of shards less 1
+     * @param partitioner of the cluster
+     * @param mailbox where all of the shard's answers go
+     * @throws DirectoryRejectedException if the shard's files are damaged
+     */
+    public Engine openShard(int shard, Partitioner partitioner, Mailbox mailbox)
+            throws IOException {
+        if (shard < 0 || shard >= label.shards().shards()) {
+            throw new IllegalArgumentException("shard " + shard + " of " + label.shards().shards());
+        }
+        LmdbShard opened =
+                LmdbShard.open(
+                        path.resolve(SHARD_PREFIX + shard),
+                        partitioner,
+                        mailbox,
+                        ofOneShard(),
+                        turns,
+                        System::currentTimeMillis,
+                        random);
+        DurableFile.syncDirectory(path);
+        shards.add(opened);
+        return opened.engine();
+    }
+
+    private StorageSettings ofOneShard() {
+        int shards = label.shards().shards();
+        return settings.withHintBytes(settings.hintBytes() / shards)
+                .withOverlayBytes(
+                        overlayBytes(
+                                Runtime.getRuntime().maxMemory(), shards, settings.overlayBytes()));
+    }
+
+    /** A shard's part of the memory, and no more than so much. */
+    static long overlayBytes(long memoryBytes, int shards, long maxBytes) {
+        long least = Math.min(MIN_OVERLAY_BYTES, maxBytes);
+        return Math.clamp(memoryBytes / MEMORY_PART / shards, least, maxBytes);
+    }
+
+    /** The incarnations of the shards that are open, in the order of their opening. */
+    public List<Long> incarnations() {
+        return shards.stream().map(shard -> shard.engine().incarnation()).toList();
+    }
+
+    /**
+     * Lets the directory go as a killed process would, for tests and for whoever shows what a crash
+     * does: nothing is flushed or marked. The next start finds a directory that was not shut down
+     * in order.
+     */
+    public void abandon() throws IOException {
+        shards.forEach(LmdbShard::abandon);
+        lockFile.close();
+    }
+
+    /** Gives the lock back. The shards are to be closed before, through their engines. */
+    @Override
+    public void close() throws IOException {
+        lockFile.close();
+    }
+}

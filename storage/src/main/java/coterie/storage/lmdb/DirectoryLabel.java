@@ -1,0 +1,164 @@
+package coterie.storage.lmdb;
+
+import coterie.ring.ClusterId;
+import coterie.ring.NodeId;
+import coterie.storage.ShardMap;
+import coterie.storage.lmdb.DirectoryRejectedException.Reason;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The identity and format of a data directory, stored in a small human-readable file.
+ *
+ * @param cluster the cluster that owns the data
+ * @param node the node that owns the data
+ * @param shards the number of shards, fixed when the directory is created
+ * @param directoryId a random id of this directory
+ * @param format the version of its layout
+ * @param release the release that created it, from 1
+ */
+record DirectoryLabel(
+        ClusterId cluster,
+        NodeId node,
+        ShardMap shards,
+        long directoryId,
+        int format,
+        int release) {
+
+    static final String FILE_NAME = "coterie.folder";
+
+    /** The newest format. Its cluster metadata may have format 5. */
+    static final int FORMAT = 4;
+
+    /**
+     * The version of the directory's layout that this program writes, and the newest that it reads.
+     * Format 1 is that of shards without a commit log, format 2 of those without cells; an older
+     * program would drop what it does not know.
+     */
+    static final int FORMAT_OF_SECOND_RELEASE = 3;
+
+    /** The format that a directory keeps while version 0.1.0 may have to open it again. */
+    static final int FORMAT_OF_FIRST_RELEASE = 2;
+
+    private static final int RELEASE = 2;
+
+    private static final String TITLE = "coterie data folder";
+
+    /** That of a directory that is made now. */
+    DirectoryLabel(ClusterId cluster, NodeId node, ShardMap shards, long directoryId) {
+        this(cluster, node, shards, directoryId, FORMAT_OF_FIRST_RELEASE, RELEASE);
+    }
+
+    /**
+     * Reads the label of a directory.
+     *
+     * @throws DirectoryRejectedException if it is damaged, or newer than this program
+     */
+    static DirectoryLabel read(Path directory) throws IOException {
+        return parse(
+                directory,
+                Files.readString(directory.resolve(FILE_NAME), StandardCharsets.ISO_8859_1)
+                        .lines()
+                        .toList());
+    }
+
+    static DirectoryLabel parse(Path directory, List<String> lines) throws IOException {
+        if (lines.size() < 2
+                || !lines.getFirst().equals(TITLE)
+                || !lines.getLast().equals(checksum(lines))) {
+            throw damaged(directory, "has a wrong checksum", null);
+        }
+        try {
+            int format = Integer.parseInt(valueOf(lines, "format"));
+            if (format > FORMAT) {
+                throw new DirectoryRejectedException(
+                        Reason.NEWER_FORMAT,
+                        directory,
+                        "has format "
+                                + format
+                                + ", but this version supports only formats up to "
+                                + FORMAT);
+            }
+            return new DirectoryLabel(
+                    new ClusterId(valueOf(lines, "cluster")),
+                    new NodeId(valueOf(lines, "node")),
+                    new ShardMap(Integer.parseInt(valueOf(lines, "shards"))),
+                    Long.parseUnsignedLong(valueOf(lines, "folder"), 16),
+                    format,
+                    lines.stream().anyMatch(line -> line.startsWith("release "))
+                            ? Integer.parseInt(valueOf(lines, "release"))
+                            : 1);
+        } catch (IllegalArgumentException e) {
+            throw damaged(directory, "is invalid (" + e.getMessage() + ")", e);
+        }
+    }
+
+    /** Gives the directory, whose label this is, that format at least. */
+    DirectoryLabel renew(Path directory, int least) throws IOException {
+        if (format >= least) {
+            return this;
+        }
+        write(directory, least);
+        return new DirectoryLabel(cluster, node, shards, directoryId, least, release);
+    }
+
+    private static DirectoryRejectedException damaged(
+            Path directory, String how, @Nullable Throwable e) {
+        String why =
+                "is corrupt: its file "
+                        + FILE_NAME
+                        + " "
+                        + how
+                        + "; restore the file from a backup of this directory, or start the node"
+                        + " with an empty directory and let the cluster repair it";
+        return e == null
+                ? new DirectoryRejectedException(Reason.DAMAGED, directory, why)
+                : new DirectoryRejectedException(Reason.DAMAGED, directory, why, e);
+    }
+
+    private static String valueOf(List<String> lines, String name) {
+        return lines.stream()
+                .filter(line -> line.startsWith(name + " "))
+                .findFirst()
+                .map(line -> line.substring(name.length() + 1))
+                .orElseThrow(() -> new IllegalArgumentException("it has no line '" + name + "'"));
+    }
+
+    /** The last line: a checksum of all others, whatever they may be in formats to come. */
+    static String checksum(List<String> lines) {
+        CRC32C crc = new CRC32C();
+        for (String line : lines) {
+            if (!line.startsWith("checksum ")) {
+                crc.update((line + "\n").getBytes(StandardCharsets.ISO_8859_1));
+            }
+        }
+        return String.format(Locale.ROOT, "checksum %08x", crc.getValue());
+    }
+
+    /** Writes the label so that a crash leaves either all of it or none. */
+    void write(Path directory) throws IOException {
+        write(directory, format);
+    }
+
+    void write(Path directory, int format) throws IOException {
+        List<String> lines =
+                List.of(
+                        TITLE,
+                        "format " + format,
+                        "cluster " + cluster,
+                        "node " + node,
+                        "shards " + shards.shards(),
+                        "release " + release,
+                        String.format(Locale.ROOT, "folder %016x", directoryId));
+        String text = String.join("\n", lines) + "\n" + checksum(lines) + "\n";
+        DurableFile.replace(
+                directory, FILE_NAME, ByteBuffer.wrap(text.getBytes(StandardCharsets.ISO_8859_1)));
+    }
+}

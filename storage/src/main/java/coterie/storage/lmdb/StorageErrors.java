@@ -1,0 +1,89 @@
+package coterie.storage.lmdb;
+
+import java.io.IOException;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.lang.invoke.MethodHandle;
+import java.nio.charset.Charset;
+import org.lmdbjava.Env;
+import org.lmdbjava.LmdbException;
+import org.lmdbjava.LmdbNativeException;
+
+/** Classifies the errors of LMDB and of the commit log by their effect on the shard. */
+final class StorageErrors {
+
+    /** EIO, which LMDB also reports for a partial write. */
+    private static final int IO_ERROR = 5;
+
+    /** ENOMEM. */
+    private static final int NO_MEMORY = 12;
+
+    /** EFBIG. */
+    private static final int FILE_TOO_LARGE = 27;
+
+    /** Linux's ENOSPC. */
+    private static final int NO_SPACE = 28;
+
+    /** Linux's EDQUOT. */
+    private static final int QUOTA_EXCEEDED = 122;
+
+    private StorageErrors() {}
+
+    /** Whether it will pass once there is room. */
+    static boolean isNoSpace(IOException e) {
+        if (e.getCause() instanceof LmdbException fault) {
+            return isNoSpace(fault);
+        }
+        String message = e.getMessage();
+        return message != null
+                && (message.contains(words(NO_SPACE)) || message.contains(words(QUOTA_EXCEEDED)));
+    }
+
+    private static boolean isNoSpace(LmdbException e) {
+        return e instanceof Env.MapFullException
+                || (e instanceof LmdbNativeException fault
+                        && (fault.getResultCode() == NO_SPACE
+                                || fault.getResultCode() == QUOTA_EXCEEDED));
+    }
+
+    /** The cause for an operator, without LMDB's codes. */
+    static String reason(LmdbException e) {
+        if (e instanceof Env.MapFullException) {
+            return "the shard has reached its maximum size";
+        }
+        int code = e instanceof LmdbNativeException fault ? fault.getResultCode() : 0;
+        return switch (code) {
+            case IO_ERROR -> "the disk failed, or a quota or file size limit cut a write short";
+            case NO_MEMORY -> "there is not enough memory or address space (see ulimit -v)";
+            case FILE_TOO_LARGE -> "a file exceeds the size limit (see ulimit -f)";
+            case NO_SPACE -> "the disk is full";
+            case QUOTA_EXCEEDED -> "the disk quota is used up";
+            default ->
+                    code > 0
+                            ? words(code)
+                            : "the shard's files are corrupt or of an unknown format";
+        };
+    }
+
+    /**
+     * The system's words for an error, in the language that it speaks to this process: Java's files
+     * tell an error by them alone.
+     */
+    @SuppressWarnings("restricted") // strerror(3) takes a number, and its text is never freed
+    private static String words(int error) {
+        Linker linker = Linker.nativeLinker();
+        MethodHandle strerror =
+                linker.downcallHandle(
+                        linker.defaultLookup().findOrThrow("strerror"),
+                        FunctionDescriptor.of(ValueLayout.ADDRESS, ValueLayout.JAVA_INT));
+        try {
+            MemorySegment text = (MemorySegment) strerror.invokeExact(error);
+            return text.reinterpret(Long.MAX_VALUE)
+                    .getString(0, Charset.forName(System.getProperty("sun.jnu.encoding")));
+        } catch (Throwable e) {
+            throw new IllegalStateException("the system has no words for its error " + error, e);
+        }
+    }
+}

@@ -1,0 +1,65 @@
+package coterie.storage.table;
+
+import coterie.storage.codec.MalformedException;
+import java.util.List;
+
+/** The tables in which a shard stores its data. */
+public enum ShardTable {
+    /** By (partition, key hash, bucket, key), what this node holds as a replica. */
+    RECORDS(0, "records"),
+    /** The keys of the records by (partition, bucket, key), for listings. */
+    LISTING(1, "listing"),
+    /** By (target, key hash, bucket, key), the hint. */
+    HINTS(2, "hints"),
+    /** By (target, order number), where the hint stands, since when, and what it weighs. */
+    HINT_ORDER(3, "hint-order"),
+    /**
+     * By record key, what of the record is to be forgotten one day, and which commit stored that.
+     */
+    TOMBSTONES(4, "tombstones"),
+    /** By what is owed, which commit noted it last. */
+    OWED(5, "owed"),
+    /** What the shard knows of itself, in a single row. */
+    SHARD(6, "shard"),
+    /** By partition, the Merkle trees as a clean shutdown left them. */
+    TREES(7, "trees"),
+    /** By partition that partition's own cell, and by record key the cell under the key. */
+    CELLS(8, "cells"),
+    /** The keys of listed cells by (partition, bucket, key). */
+    CELL_LISTING(9, "cell-listing");
+
+    /** Those that hold what a shard keeps beside its records. */
+    public static final List<ShardTable> BESIDE =
+            List.of(HINTS, HINT_ORDER, TOMBSTONES, OWED, CELLS, CELL_LISTING);
+
+    private final int number;
+    private final String tableName;
+
+    ShardTable(int number, String tableName) {
+        this.number = number;
+        this.tableName = tableName;
+    }
+
+    /** Its number in a log. */
+    public int number() {
+        return number;
+    }
+
+    /**
+     * The one of which a log may have rows under a number.
+     *
+     * @throws MalformedException if there is none
+     */
+    public static ShardTable logged(int number) throws MalformedException {
+        ShardTable[] all = values();
+        if (number >= all.length || all[number] == SHARD || all[number] == TREES) {
+            throw new MalformedException("a row of the unknown table " + number);
+        }
+        return all[number];
+    }
+
+    /** Its name on disk. */
+    public String tableName() {
+        return tableName;
+    }
+}

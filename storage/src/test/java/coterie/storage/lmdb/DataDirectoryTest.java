@@ -1,0 +1,234 @@
+package coterie.storage.lmdb;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import coterie.ring.ClusterId;
+import coterie.ring.NodeId;
+import coterie.ring.Partitioner;
+import coterie.storage.ShardMap;
+import coterie.storage.core.Engine;
+import coterie.storage.core.StorageSettings;
+import coterie.storage.lmdb.DirectoryRejectedException.Reason;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class DataDirectoryTest {
+
+    private static final NodeId N1 = new NodeId("n1");
+    private static final NodeId N2 = new NodeId("n2");
+    private static final ClusterId CLUSTER = ClusterId.of(List.of(N1, N2), 8);
+    private static final StorageSettings SETTINGS = StorageSettings.defaults(3).withReserveBytes(0);
+
+    @TempDir Path parent;
+
+    private Path path() {
+        return parent.resolve("n1");
+    }
+
+    private DataDirectory open(ClusterId cluster, NodeId node, StorageSettings settings)
+            throws IOException {
+        return DataDirectory.open(path(), cluster, node, settings);
+    }
+
+    private void make() throws IOException {
+        open(CLUSTER, N1, SETTINGS).close();
+    }
+
+    private void assertRejected(ThrowingCallable opening, Reason reason, String why) {
+        assertThatThrownBy(opening)
+                .isInstanceOfSatisfying(
+                        DirectoryRejectedException.class,
+                        e -> assertThat(e.reason()).isEqualTo(reason))
+                .hasMessageStartingWith("data directory " + path())
+                .hasMessageContaining(why);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"nfs", "nfs4", "cifs", "smb3", "9p", "fuse.sshfs", "fuse.glusterfs"})
+    void filesThatOtherMachinesMayChangeAreKnownByTheirFileSystem(String type) {
+        assertThat(LockedDirectory.isRemote(type)).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ext4", "xfs", "btrfs", "zfs", "tmpfs", "overlay", "fuseblk", "apfs"})
+    void localDisksPassWithoutAWord(String type) {
+        assertThat(LockedDirectory.isRemote(type)).isFalse();
+    }
+
+    @Test
+    void theNumberOfShardsIsFixedWhenTheDirectoryIsMade() throws IOException {
+        long id;
+        try (DataDirectory directory = open(CLUSTER, N1, SETTINGS)) {
+            assertThat(directory.shardMap()).isEqualTo(new ShardMap(3));
+            id = directory.directoryId();
+        }
+        try (DataDirectory directory = open(CLUSTER, N1, StorageSettings.defaults(5))) {
+            assertThat(directory.shardMap()).isEqualTo(new ShardMap(3));
+            assertThat(directory.directoryId()).isEqualTo(id);
+        }
+    }
+
+    @Test
+    void whatGathersBeforeItGoesIntoLmdbIsAPartOfTheMemory() {
+        long mib = 1 << 20;
+        assertThat(DataDirectory.overlayBytes(128 * mib, 2, 16 * mib)).isEqualTo(8 * mib);
+        assertThat(DataDirectory.overlayBytes(8_192 * mib, 2, 16 * mib)).isEqualTo(16 * mib);
+        assertThat(DataDirectory.overlayBytes(256 * mib, 64, 16 * mib)).isEqualTo(mib);
+        assertThat(DataDirectory.overlayBytes(512 * mib, 2, 100)).isEqualTo(100);
+    }
+
+    @Test
+    void aDirectoryInUseIsRejected() throws IOException {
+        DataDirectory first = open(CLUSTER, N1, SETTINGS);
+        assertRejected(
+                () -> open(CLUSTER, N1, SETTINGS), Reason.IN_USE, "in use by another process");
+        first.close();
+        make();
+    }
+
+    @Test
+    void aDirectoryOfAnotherClusterIsRejectedByName() throws IOException {
+        make();
+        ClusterId other = ClusterId.of(List.of(N1), 8);
+        assertRejected(
+                () -> open(other, N1, SETTINGS),
+                Reason.OTHER_CLUSTER,
+                "belongs to the cluster "
+                        + CLUSTER
+                        + ", but this node belongs to the cluster "
+                        + other);
+    }
+
+    @Test
+    void aDirectoryOfAnotherNodeIsRejectedByName() throws IOException {
+        make();
+        assertRejected(
+                () -> open(CLUSTER, N2, SETTINGS),
+                Reason.OTHER_NODE,
+                "belongs to the node n1, but this node is n2");
+    }
+
+    @Test
+    void aDirectoryOfTheFormatWithoutALogOpensAndIsOneWithALogFromThenOn() throws IOException {
+        Files.createDirectories(path());
+        DirectoryLabel label = new DirectoryLabel(CLUSTER, N1, new ShardMap(3), 7);
+        label.write(path(), 1);
+        try (DataDirectory directory = open(CLUSTER, N1, SETTINGS)) {
+            assertThat(directory.directoryId()).isEqualTo(7);
+        }
+        assertThat(Files.readString(path().resolve(DirectoryLabel.FILE_NAME))).contains("format 2");
+        assertThat(DirectoryLabel.read(path())).isEqualTo(label);
+        try (DataDirectory directory = open(CLUSTER, N1, SETTINGS)) {
+            directory.finishUpgrade();
+        }
+        open(CLUSTER, N1, SETTINGS).close();
+        assertThat(DirectoryLabel.read(path()).format()).isEqualTo(3);
+    }
+
+    @Test
+    void aDirectoryOfANewerFormatIsRejectedByName() throws IOException {
+        make();
+        new DirectoryLabel(CLUSTER, N1, new ShardMap(3), 7)
+                .write(path(), DirectoryLabel.FORMAT + 1);
+        assertRejected(
+                () -> open(CLUSTER, N1, SETTINGS),
+                Reason.NEWER_FORMAT,
+                "has format 5, but this version supports only formats up to");
+    }
+
+    @Test
+    void everyChangedByteOfTheLabelIsNoticed() throws IOException {
+        make();
+        Path file = path().resolve(DirectoryLabel.FILE_NAME);
+        byte[] bytes = Files.readAllBytes(file);
+        for (int i = 0; i < bytes.length - 1; i++) {
+            byte[] damaged = bytes.clone();
+            damaged[i] ^= 1;
+            Files.write(file, damaged);
+            assertRejected(
+                    () -> open(CLUSTER, N1, SETTINGS),
+                    Reason.DAMAGED,
+                    "is corrupt: its file coterie.folder");
+        }
+        Files.write(file, bytes);
+        make();
+    }
+
+    @Test
+    void aLabelThatIsCutOffIsNoticed() throws IOException {
+        make();
+        Path file = path().resolve(DirectoryLabel.FILE_NAME);
+        byte[] bytes = Files.readAllBytes(file);
+        Files.write(file, Arrays.copyOf(bytes, bytes.length / 2));
+        assertRejected(() -> open(CLUSTER, N1, SETTINGS), Reason.DAMAGED, "is corrupt");
+    }
+
+    @Test
+    void shardsWithoutALabelAreNotTakenForAnEmptyDirectory() throws IOException {
+        Files.createDirectories(path().resolve("shard-0"));
+        assertRejected(
+                () -> open(CLUSTER, N1, SETTINGS),
+                Reason.DAMAGED,
+                "its file coterie.folder is missing");
+    }
+
+    @Test
+    void aShardWhoseFileIsNotLmdbsIsRejected() throws IOException {
+        try (DataDirectory directory = open(CLUSTER, N1, SETTINGS)) {
+            Files.createDirectories(path().resolve("shard-0"));
+            Files.write(path().resolve("shard-0").resolve("data.mdb"), new byte[20_000]);
+            assertThatThrownBy(() -> directory.openShard(0, new Partitioner(8), Runnable::run))
+                    .isInstanceOf(DirectoryRejectedException.class)
+                    .hasMessageContaining("shard-0");
+        }
+    }
+
+    @Test
+    void anIncarnationLivesFromOneCleanShutdownToTheNext() throws IOException {
+        List<Long> first = runOnce();
+        assertThat(first).hasSize(3).doesNotHaveDuplicates();
+        assertThat(runOnce()).isEqualTo(first);
+    }
+
+    private List<Long> runOnce() throws IOException {
+        try (DataDirectory directory = open(CLUSTER, N1, SETTINGS)) {
+            for (int shard = 0; shard < 3; shard++) {
+                Engine engine = directory.openShard(shard, new Partitioner(8), Runnable::run);
+                CompletableFuture<Boolean> closed = new CompletableFuture<>();
+                engine.close(() -> closed.complete(true));
+                closed.join();
+            }
+            return directory.incarnations();
+        }
+    }
+
+    private long fileIdentity() throws IOException {
+        try (DataDirectory directory = open(CLUSTER, N1, SETTINGS)) {
+            return directory.fileIdentity();
+        }
+    }
+
+    @Test
+    void theIdentityOfItsFilesSurvivesRestartsAndRenamingButNotCopying() throws IOException {
+        long original = fileIdentity();
+        Files.move(Files.move(path(), parent.resolve("elsewhere")), path());
+        assertThat(fileIdentity()).isEqualTo(original);
+
+        Path lock = path().resolve(LockedDirectory.LOCK_NAME);
+        Path copy = Files.copy(lock, parent.resolve("copy"), StandardCopyOption.COPY_ATTRIBUTES);
+        Files.move(copy, lock, StandardCopyOption.REPLACE_EXISTING);
+
+        assertThat(fileIdentity()).isNotEqualTo(original);
+    }
+}

@@ -1,0 +1,69 @@
+package coterie.storage.lmdb;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.ring.ClusterId;
+import coterie.ring.NodeId;
+import coterie.ring.Partitioner;
+import coterie.storage.codec.Output;
+import coterie.storage.core.Engine;
+import coterie.storage.core.StorageSettings;
+import coterie.storage.table.ShardTable;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class DirectorySnapshotTest {
+
+    private static final ClusterId CLUSTER = new ClusterId("00000000000000aa");
+    private static final NodeId NODE = new NodeId("n1");
+
+    /**
+     * The rows of a shard of incarnation 7 that was shut down in order and had forgotten nothing.
+     */
+    private static byte[] rows() {
+        byte[] state =
+                ByteBuffer.allocate(34)
+                        .putLong(7)
+                        .putLong(2)
+                        .put((byte) 1)
+                        .putLong(3)
+                        .put((byte) 0)
+                        .putLong(4)
+                        .array();
+        CRC32C checksum = new CRC32C();
+        checksum.update(state);
+        Output out = new Output();
+        out.u8(ShardTable.SHARD.number());
+        out.u16(5);
+        out.bytes("state".getBytes(UTF_8));
+        out.u32(5 + state.length);
+        out.u8(3);
+        out.u32((int) checksum.getValue());
+        out.bytes(state);
+        out.u8(255);
+        return out.toBytes();
+    }
+
+    @Test
+    void aRestoredShardHasANewIncarnationAndIsToBeVerified(@TempDir Path path) throws IOException {
+        try (LockedDirectory claimed = LockedDirectory.claim(path)) {
+            claimed.restore(0, new ByteArrayInputStream(rows()), true);
+            claimed.label(CLUSTER, NODE, 1, 2);
+        }
+        DataDirectory directory =
+                DataDirectory.open(path, CLUSTER, NODE, StorageSettings.defaults(1));
+        try {
+            Engine engine = directory.openShard(0, new Partitioner(1), Runnable::run);
+            assertThat(engine.incarnation()).isNotEqualTo(7);
+            assertThat(engine.startedEmpty()).isTrue();
+        } finally {
+            directory.abandon();
+        }
+    }
+}

@@ -1,0 +1,36 @@
+package coterie.storage.lmdb;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import org.junit.jupiter.api.Test;
+
+final class StorageErrorsTest {
+
+    private static final Path FULL = Path.of("/dev/full");
+
+    /** Whatever language the system speaks, it says the same here as of a full disk. */
+    @Test
+    void aFullDiskIsKnownByTheSystemsOwnWords() {
+        assumeTrue(Files.exists(FULL), "this system has no /dev/full");
+        IOException full =
+                catchThrowableOfType(IOException.class, StorageErrorsTest::writeToFullDisk);
+        assertThat(full).isNotNull();
+        assertThat(StorageErrors.isNoSpace(full)).isTrue();
+        assertThat(StorageErrors.isNoSpace(new NoSuchFileException("/full"))).isFalse();
+        assertThat(StorageErrors.isNoSpace(new IOException("Input/output error"))).isFalse();
+    }
+
+    private static void writeToFullDisk() throws IOException {
+        try (OutputStream out = Files.newOutputStream(FULL, StandardOpenOption.WRITE)) {
+            out.write(1);
+        }
+    }
+}
