@@ -42,10 +42,13 @@ import coterie.http.edge.Problem;
 import coterie.http.edge.ReadinessGate;
 import coterie.http.edge.RequestMeter;
 import coterie.http.edge.RouterBuilder;
+import coterie.http.keys.BatchRoute;
 import coterie.http.keys.ContentReader;
+import coterie.http.keys.KeyOperations;
 import coterie.http.keys.KeyRoutes;
 import coterie.http.keys.ListRoute;
 import coterie.http.keys.LockRoutes;
+import coterie.http.keys.PrefixDeleteRoute;
 import coterie.http.keys.StrongAdmission;
 import coterie.http.keys.StrongRoutes;
 import coterie.http.keys.TransactionRoutes;
@@ -72,6 +75,8 @@ final class RouteTable {
     private final RouterBuilder routes;
     private final AdmissionControl admission;
     private final ListRoute list;
+    private final KeyOperations operations;
+    private final PrefixDeleteRoute prefixes;
     private final MetadataProposer proposals;
 
     RouteTable(Vertx vertx, HttpApi.Parts parts, RequestMeter meter, RouterBuilder routes) {
@@ -81,6 +86,9 @@ final class RouteTable {
         this.routes = routes;
         this.admission = new AdmissionControl(meter);
         this.list = new ListRoute(parts.store(), parts.cluster(), parts.limits().listingKeys());
+        this.operations = new KeyOperations(parts.store(), parts.cluster(), meter);
+        this.prefixes =
+                new PrefixDeleteRoute(operations, parts.strong(), list, admission, parts.gate());
         this.proposals = new MetadataProposer(parts.cluster(), parts.changes());
     }
 
@@ -93,19 +101,20 @@ final class RouteTable {
 
     private void values() {
         KeyRoutes keys =
-                new KeyRoutes(
-                        parts.store(),
-                        parts.cluster(),
-                        meter,
-                        admission,
-                        new ContentReader(parts.maxValueBytes()));
+                new KeyRoutes(operations, admission, new ContentReader(parts.maxValueBytes()));
         routes.at(
                 "/v1/kv/{bucket}/{key}",
                 reads(ApiOperation.GET, whileOpen(keys::get)),
                 on(PUT, ApiOperation.PUT, whileOpen(keys::put)),
                 on(DELETE, ApiOperation.DELETE, whileOpen(keys::delete)));
         routes.at("/v1/siblings/{bucket}/{key}", on(GET, ApiOperation.GET, whileOpen(keys::get)));
-        routes.at("/v1/kv/{bucket}", reads(LIST, whileOpen(list::list)));
+        routes.at(
+                "/v1/kv/{bucket}",
+                reads(LIST, whileOpen(list::list)),
+                on(DELETE, ApiOperation.PREFIX_DELETE, whileOpen(prefixes::deleteOrdinary)));
+        BatchRoute batches =
+                new BatchRoute(operations, admission, parts.gate(), parts.maxValueBytes());
+        routes.at("/v1/batch", on(POST, ApiOperation.BATCH, whileOpen(bare(batches::post))));
     }
 
     private void strongKeys() {
@@ -120,7 +129,10 @@ final class RouteTable {
                 reads(STRONG_GET, whileOpen(strong::get)),
                 on(PUT, STRONG_PUT, whileOpen(strong::put)),
                 on(DELETE, STRONG_DELETE, whileOpen(strong::delete)));
-        routes.at("/v1/strong/{bucket}", reads(LIST, whileOpen(strong::list)));
+        routes.at(
+                "/v1/strong/{bucket}",
+                reads(LIST, whileOpen(strong::list)),
+                on(DELETE, ApiOperation.PREFIX_DELETE, whileOpen(prefixes::deleteStrong)));
 
         TransactionRoutes several =
                 new TransactionRoutes(parts.strong(), meter, fenced, valueBytes);
@@ -142,7 +154,8 @@ final class RouteTable {
         routes.at(
                 "/v1/buckets/{bucket}",
                 reads(BUCKET_GET, buckets::get),
-                on(PUT, BUCKET_PUT, whileOpen(buckets::put)));
+                on(PUT, BUCKET_PUT, whileOpen(buckets::put)),
+                on(DELETE, ApiOperation.BUCKET_DELETE, whileOpen(buckets::delete)));
 
         ChangeProgress progress = new ChangeProgress(parts.cluster(), System::nanoTime);
         progress.show(parts.meters());

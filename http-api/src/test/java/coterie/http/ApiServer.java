@@ -165,6 +165,10 @@ public final class ApiServer implements AutoCloseable {
         return api.routes().router().getRoutes();
     }
 
+    public int leaving() {
+        return api.leaving();
+    }
+
     public int port() {
         return port;
     }

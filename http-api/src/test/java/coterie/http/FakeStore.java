@@ -29,12 +29,16 @@ import coterie.storage.DotSource;
 import coterie.storage.RecordLookup;
 import coterie.storage.SiblingLimits;
 import coterie.storage.StoredRecord;
+import coterie.storage.version.Content;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Value;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -61,6 +65,11 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
     public @Nullable ProposalResult nextDecision;
     public volatile @Nullable TransferStatus nextProgress;
     public boolean silent;
+
+    /** While this is set, responses to reads and writes wait in {@link #heldResponses}. */
+    public volatile boolean holdsResponses;
+
+    public final BlockingQueue<Runnable> heldResponses = new LinkedBlockingQueue<>();
 
     /** The read, counted from 1, that ends in an exception. */
     public volatile int brokenGet;
@@ -92,6 +101,26 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
         return standIn == null ? Target.primary(n2) : new Target(standIn, n2);
     }
 
+    private void respond(Runnable response) {
+        if (holdsResponses) {
+            heldResponses.add(response);
+        } else if (!silent) {
+            elsewhere(response);
+        }
+    }
+
+    public synchronized int readCount() {
+        return gets.size();
+    }
+
+    /** Stores a value that may exceed the API's limit. */
+    public synchronized void storeLarge(String bucket, String key, int bytes) {
+        Key stored = Key.of(bucket, key.getBytes(StandardCharsets.UTF_8));
+        write(
+                new PutRequest(
+                        stored, new Content("a/b", new byte[bytes]), null, null, null, null, 1));
+    }
+
     private static void elsewhere(Runnable task) {
         Thread.ofVirtual().start(task);
     }
@@ -107,9 +136,7 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
                         ? nextRead
                         : new ReadOutcome.Read(siblings(request.key()), evidence(2));
         nextRead = null;
-        if (!silent) {
-            elsewhere(() -> listener.accept(outcome));
-        }
+        respond(() -> listener.accept(outcome));
     }
 
     public synchronized Siblings siblings(Key key) {
@@ -128,9 +155,7 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
         }
         WriteOutcome outcome = nextWrite != null ? nextWrite : write(request);
         nextWrite = null;
-        if (!silent) {
-            elsewhere(() -> listener.accept(outcome));
-        }
+        respond(() -> listener.accept(outcome));
     }
 
     private WriteOutcome write(PutRequest request) {

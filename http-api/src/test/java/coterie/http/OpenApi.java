@@ -26,6 +26,7 @@ final class OpenApi {
                     "connection",
                     "content-type",
                     "content-length",
+                    "transfer-encoding",
                     "coterie-ignored",
                     "cross-origin-resource-policy",
                     "x-content-type-options",
@@ -94,7 +95,7 @@ final class OpenApi {
         String type = answer.given("Content-Type").replaceFirst(";.*", "");
         JsonNode described = content.has(type) ? content.get(type) : content.get("*/*");
         assertThat(described).as(asked + " answers with " + type).isNotNull();
-        if (type.endsWith("json") && content.has(type)) {
+        if (type.endsWith("json") && !type.endsWith("ndjson") && content.has(type)) {
             assertThat(difference(described.get("schema"), answer.json(), "$"))
                     .as(asked + " answers " + answer.text())
                     .isNull();

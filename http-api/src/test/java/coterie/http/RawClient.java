@@ -136,12 +136,24 @@ public final class RawClient implements AutoCloseable {
                         line.substring(colon + 1).strip());
             }
             boolean bodiless = !withBody || status == 204 || status == 304 || status == 100;
+            if (!bodiless && headers.containsKey("transfer-encoding")) {
+                return new Response(status, headers, chunks());
+            }
             int length =
                     bodiless ? 0 : Integer.parseInt(headers.getOrDefault("content-length", "0"));
             return new Response(status, headers, in.readNBytes(length));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    private byte[] chunks() throws IOException {
+        ByteArrayOutputStream body = new ByteArrayOutputStream();
+        for (int length = -1; length != 0; line()) {
+            length = Integer.parseInt(line(), 16);
+            body.writeBytes(in.readNBytes(length));
+        }
+        return body.toByteArray();
     }
 
     private String line() throws IOException {

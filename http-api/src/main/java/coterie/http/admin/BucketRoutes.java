@@ -108,6 +108,26 @@ public final class BucketRoutes {
         return given != null && cluster.agreed().strong().areAgreed();
     }
 
+    /**
+     * Removes the bucket's properties. While a member may not know that command, they are set to
+     * the defaults instead.
+     */
+    public void delete(HttpExchange exchange, RequestTarget target) {
+        boolean forgets = forgets(target);
+        String bucket = bucket(target);
+        long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
+        boolean isSupported = proposals.mayUseNewestFormat(List.of());
+        if (!isSupported && !cluster.agreed().buckets().containsKey(bucket)) {
+            exchange.end(204);
+            return;
+        }
+        Command command =
+                isSupported
+                        ? new Command.RemoveBucket(bucket, forgets)
+                        : new Command.SetBucket(bucket, BucketProperties.DEFAULT, forgets);
+        proposals.propose(exchange, command, timeoutNanos, "the bucket", _ -> exchange.end(204));
+    }
+
     private void set(HttpExchange exchange, Command.SetBucket command, long timeoutNanos) {
         proposals.propose(
                 exchange,

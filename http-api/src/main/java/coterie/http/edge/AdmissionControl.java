@@ -28,14 +28,25 @@ public final class AdmissionControl {
             long timeoutNanos,
             @Nullable BodyReader body,
             LongConsumer begin) {
+        enter(
+                exchange,
+                timeoutNanos,
+                leftNanos -> begin(exchange, body, () -> begin.accept(leftNanos)),
+                () -> {
+                    BodyReader.releaseIfAny(body);
+                    exchange.problem(Problem.overloaded());
+                });
+    }
+
+    /** Calls either {@code begin} or {@code shed}, now or in a later turn of the loop. */
+    void enter(HttpExchange exchange, long timeoutNanos, LongConsumer begin, Runnable shed) {
         shedders.computeIfAbsent(exchange.context().nettyEventLoop(), LoadShedder::of)
                 .enter(
                         timeoutNanos,
-                        leftNanos -> begin(exchange, body, () -> begin.accept(leftNanos)),
+                        begin,
                         () -> {
-                            BodyReader.releaseIfAny(body);
                             meter.wasShed();
-                            exchange.problem(Problem.overloaded());
+                            shed.run();
                         });
     }
 

@@ -11,6 +11,9 @@ public enum ApiOperation {
     PUT(RequiredRole.WRITE),
     DELETE(RequiredRole.WRITE),
     LIST(RequiredRole.READ),
+    /** Its route checks the role for each request. */
+    BATCH(RequiredRole.ANY_ROLE),
+    PREFIX_DELETE(RequiredRole.WRITE),
     STRONG_GET(RequiredRole.READ),
     STRONG_PUT(RequiredRole.WRITE),
     STRONG_DELETE(RequiredRole.WRITE),
@@ -22,6 +25,7 @@ public enum ApiOperation {
     LOCK_GET(RequiredRole.ANY_ROLE),
     BUCKET_GET(RequiredRole.READ),
     BUCKET_PUT(RequiredRole.ADMIN),
+    BUCKET_DELETE(RequiredRole.ADMIN),
     STATUS(RequiredRole.ANY_ROLE),
     ADMIN(RequiredRole.ADMIN_OF_ALL),
     OTHER(RequiredRole.NOTHING);

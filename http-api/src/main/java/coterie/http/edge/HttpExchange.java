@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 public final class HttpExchange implements Completable<Void> {
 
     /** Shorter answers are never rejected: the rejection would take as much. */
-    private static final int SMALL_RESPONSE_BYTES = 1_024;
+    static final int SMALL_RESPONSE_BYTES = 1_024;
 
     /**
      * Longer bodies leave in pieces of this size, each of which is a sign of life where a client
@@ -94,6 +94,10 @@ public final class HttpExchange implements Completable<Void> {
 
     public ClientConnection client() {
         return client;
+    }
+
+    RequestMeter meter() {
+        return meter;
     }
 
     public Framing framing() {
@@ -198,7 +202,7 @@ public final class HttpExchange implements Completable<Void> {
         if (!isOver()) {
             response.headers().clear(); // they spoke of another answer
         }
-        problem(Problem.of(ProblemCode.INTERNAL, "internal error; see the node's log"));
+        problem(Problem.internal());
     }
 
     /** Whether an answer was given, or nobody is there to read one. */
@@ -272,7 +276,7 @@ public final class HttpExchange implements Completable<Void> {
         return response.end(piece(body, from, body.length - from));
     }
 
-    private static Buffer piece(byte[] body, int from, int length) {
+    static Buffer piece(byte[] body, int from, int length) {
         return BufferInternal.buffer(Unpooled.wrappedBuffer(body, from, length));
     }
 

@@ -55,6 +55,10 @@ public record Problem(
                 .with("members", members);
     }
 
+    static Problem internal() {
+        return of(ProblemCode.INTERNAL, "internal error; see the node's log");
+    }
+
     static Problem methodNotAllowed(String method, String allowed) {
         return of(
                         ProblemCode.METHOD_NOT_ALLOWED,
@@ -86,7 +90,7 @@ public record Problem(
     }
 
     /** The document's bytes. */
-    byte[] toJson() {
+    public byte[] toJson() {
         Map<String, @Nullable Object> document = new LinkedHashMap<>();
         document.put("type", TYPE_PREFIX + code.code());
         document.put("title", code.title());

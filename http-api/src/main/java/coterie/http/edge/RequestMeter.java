@@ -134,11 +134,16 @@ public final class RequestMeter {
         return leaving.get();
     }
 
-    void answered(HttpMethod method, ApiOperation operation, int status, long nanos) {
+    /** Counts one operation: a whole HTTP request, or one request of a batch. */
+    void completed(ApiOperation operation, int status, long nanos) {
         Objects.requireNonNull(byOperation.get(operation)).record(nanos, TimeUnit.NANOSECONDS);
         if (status == ProblemCode.OVERLOADED.status()) {
             overloaded.increment();
         }
+    }
+
+    void answered(HttpMethod method, ApiOperation operation, int status, long nanos) {
+        completed(operation, status, nanos);
         running.decrementAndGet();
         timers.get(index(method))
                 .get(Math.min(status / 100, STATUS_CLASSES - 1))

@@ -19,7 +19,7 @@ public final class RequestRejectedException extends RuntimeException {
         return new RequestRejectedException(Problem.badRequest(detail));
     }
 
-    Problem problem() {
+    public Problem problem() {
         return problem;
     }
 }

@@ -1,5 +1,6 @@
 package coterie.http.keys;
 
+import coterie.http.edge.RequestRejectedException;
 import coterie.ring.Key;
 import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
@@ -134,5 +135,23 @@ public final class ContextTokens {
         sum.update(0);
         sum.update(key.bytes());
         return (int) sum.getValue();
+    }
+
+    /**
+     * Decodes a client's token, if it sent one.
+     *
+     * @param name the header or field that had it
+     * @throws RequestRejectedException if it is not a token of this key
+     */
+    static @Nullable Seen seen(Key key, @Nullable String token, CharSequence name) {
+        try {
+            return token == null ? null : decode(key, token);
+        } catch (IllegalArgumentException e) {
+            throw RequestRejectedException.badRequest(
+                    name
+                            + " "
+                            + e.getMessage()
+                            + "; send the context of a response for the same bucket and key");
+        }
     }
 }

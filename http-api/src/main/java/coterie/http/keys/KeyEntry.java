@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import coterie.http.edge.Json;
+import coterie.http.edge.KeyPath;
 import coterie.http.edge.PercentEncoding;
 import coterie.http.edge.RequestRejectedException;
 import coterie.replication.api.TransactionRequest.Part;
@@ -22,8 +23,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses one entry of a {@code KeysBody}. Unknown fields are rejected, because a misspelt condition
- * would otherwise make the write unconditional.
+ * Parses one entry of a transaction, a snapshot or a batch. Unknown fields are rejected, because a
+ * misspelt condition would otherwise make the write unconditional.
  */
 final class KeyEntry {
 
@@ -45,24 +46,25 @@ final class KeyEntry {
     /** So much of an offending text is repeated in a problem. */
     private static final int SHOWN_LENGTH = 80;
 
-    private final int index;
-    private final List<String> allowed;
+    private final String place;
     private final Map<String, String> members = new HashMap<>();
     private byte[] json = {};
 
-    KeyEntry(int index, List<String> allowed) {
-        this.index = index;
-        this.allowed = allowed;
+    private KeyEntry(String place) {
+        this.place = place;
     }
 
     /**
-     * Reads the entry at which the parser stands.
+     * Reads the fields of the entry at which the parser stands.
      *
-     * @throws RequestRejectedException naming what is wrong with it
+     * @param place names the entry in problems
+     * @throws RequestRejectedException if a field is unknown, repeated or of the wrong type
      */
-    Part read(JsonParser parser, byte[] body) throws IOException {
+    static KeyEntry read(String place, List<String> allowed, JsonParser parser, byte[] body)
+            throws IOException {
+        KeyEntry entry = new KeyEntry(place);
         if (parser.currentToken() != JsonToken.START_OBJECT) {
-            throw wrong(
+            throw entry.wrong(
                     "is "
                             + shown(parser.getText())
                             + ", but must be an object with "
@@ -70,13 +72,30 @@ final class KeyEntry {
         }
         while (parser.nextToken() == JsonToken.FIELD_NAME) {
             String name = parser.currentName();
-            if (!allowed.contains(name) || members.containsKey(name)) {
-                throw wrong(
+            if (!allowed.contains(name) || entry.members.containsKey(name)) {
+                throw entry.wrong(
                         "has " + shown(name) + ", but may have only " + allowed + ", each once");
             }
-            members.put(name, member(name, parser, body));
+            entry.members.put(name, entry.member(name, parser, body));
         }
-        return new Part(key(), condition(), value());
+        return entry;
+    }
+
+    /** The entry as a part of a transaction. */
+    Part part() {
+        return new Part(strongKey(), condition(), value());
+    }
+
+    @Nullable String optional(String name) {
+        return members.get(name);
+    }
+
+    String required(String name) {
+        String text = members.get(name);
+        if (text == null) {
+            throw wrong("lacks '" + name + "'");
+        }
+        return text;
     }
 
     private String member(String name, JsonParser parser, byte[] body) throws IOException {
@@ -92,28 +111,46 @@ final class KeyEntry {
         return parser.getText();
     }
 
-    private Key key() {
-        String bucket = members.get("bucket");
-        String key = members.get("key");
-        if (bucket == null || key == null) {
-            throw wrong("lacks '" + (bucket == null ? "bucket" : "key") + "'");
+    private Key strongKey() {
+        return key(
+                ": the name of a bucket under /v1/strong, because only strong keys can take part",
+                keyBytes());
+    }
+
+    /** A key that is too long is rejected with the same status as in a path. */
+    Key ordinaryKey() {
+        byte[] bytes = keyBytes();
+        if (bytes.length > Key.MAX_KEY_BYTES) {
+            throw new RequestRejectedException(
+                    KeyPath.tooLong(
+                            "the key of " + place + ", with " + bytes.length + " bytes,",
+                            Key.MAX_KEY_BYTES));
         }
+        return key("", bytes);
+    }
+
+    private byte[] keyBytes() {
+        var _ = required("bucket");
+        String key = required("key");
+        if (!UTF_8.newEncoder().canEncode(key)) {
+            throw wrong("has a key with an unpaired surrogate");
+        }
+        return PercentEncoding.decodeText(key.getBytes(UTF_8), "the key of " + place);
+    }
+
+    private Key key(String bucketAdvice, byte[] bytes) {
+        String bucket = required("bucket");
         if (!Key.isBucket(bucket)) {
             throw wrong(
                     "bucket",
                     bucket,
-                    "1 to "
-                            + Key.MAX_BUCKET_LENGTH
-                            + " of A-Za-z0-9._-: the name of a bucket under /v1/strong, because"
-                            + " only strong keys can take part");
+                    "1 to " + Key.MAX_BUCKET_LENGTH + " of A-Za-z0-9._-" + bucketAdvice);
         }
-        if (!UTF_8.newEncoder().canEncode(key)) {
-            throw wrong("has a key with an unpaired surrogate");
-        }
-        byte[] bytes =
-                PercentEncoding.decodeText(key.getBytes(UTF_8), "the key of keys[" + index + "]");
         if (bytes.length == 0 || bytes.length > Key.MAX_KEY_BYTES) {
-            throw wrong("key", key, "1 to " + Key.MAX_KEY_BYTES + " bytes, not " + bytes.length);
+            throw wrong(
+                    "key",
+                    required("key"),
+                    "1 to " + Key.MAX_KEY_BYTES + " bytes, not " + bytes.length);
         }
         return Key.of(bucket, bytes);
     }
@@ -135,7 +172,8 @@ final class KeyEntry {
         return new Condition.Unchanged(version);
     }
 
-    private @Nullable Value value() {
+    /** The new value, or null if the entry has none. */
+    @Nullable Value value() {
         List<String> given = VALUES.stream().filter(members::containsKey).toList();
         if (given.size() > 1) {
             throw wrong("has " + given + ", but may have only one of " + VALUES);
@@ -183,11 +221,11 @@ final class KeyEntry {
                 + "'";
     }
 
-    private RequestRejectedException wrong(String name, String given, String rule) {
+    RequestRejectedException wrong(String name, String given, String rule) {
         return wrong("has " + shown(given) + " as " + name + ", which must be " + rule);
     }
 
-    private RequestRejectedException wrong(String what) {
-        return RequestRejectedException.badRequest("keys[" + index + "] " + what);
+    RequestRejectedException wrong(String what) {
+        return RequestRejectedException.badRequest(place + " " + what);
     }
 }

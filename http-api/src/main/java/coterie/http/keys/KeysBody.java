@@ -102,7 +102,7 @@ final class KeysBody {
                 parser.skipChildren();
                 continue;
             }
-            Part part = new KeyEntry(count, members).read(parser, body);
+            Part part = KeyEntry.read("keys[" + count + "]", members, parser, body).part();
             if (parts.put(part.key(), part) != null) {
                 throw RequestRejectedException.badRequest(
                         "keys["

@@ -65,19 +65,26 @@ public final class ListRoute {
             @Nullable ReplicaCount r,
             long timeoutNanos,
             BiConsumer<ListRequest, Consumer<ListOutcome>> keys) {
-        Map<String, byte[]> parameters = target.parameters(PARAMETERS);
-        byte[] prefix = key(parameters, "prefix");
-        ListRequest request =
-                new ListRequest(
-                        bucket,
-                        prefix == null ? NO_PREFIX : prefix,
-                        key(parameters, "after"),
-                        Math.min(maxKeys, limit(parameters.get("limit"))),
-                        r,
-                        timeoutNanos);
+        ListRequest request = request(target.parameters(PARAMETERS), bucket, r, timeoutNanos);
         exchange.header(ReadResponseWriter.COORDINATOR, cluster.self().value())
                 .header(ReadResponseWriter.EPOCH, cluster.ring().epoch().toString());
         keys.accept(request, outcome -> exchange.onLoop(() -> answer(exchange, outcome)));
+    }
+
+    /** The page that the query parameters select. */
+    ListRequest request(
+            Map<String, byte[]> parameters,
+            String bucket,
+            @Nullable ReplicaCount r,
+            long timeoutNanos) {
+        byte[] prefix = key(parameters, "prefix");
+        return new ListRequest(
+                bucket,
+                prefix == null ? NO_PREFIX : prefix,
+                key(parameters, "after"),
+                Math.min(maxKeys, limit(parameters.get("limit"))),
+                r,
+                timeoutNanos);
     }
 
     private static byte @Nullable [] key(Map<String, byte[]> parameters, String name) {

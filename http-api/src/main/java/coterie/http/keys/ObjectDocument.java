@@ -56,11 +56,7 @@ public final class ObjectDocument {
         try (JsonGenerator json = Json.FACTORY.createGenerator(bytes)) {
             begin(key, json);
             json.writeStringField("context", token);
-            json.writeArrayFieldStart("siblings");
-            for (Sibling sibling : siblings.values()) {
-                write(sibling, json);
-            }
-            json.writeEndArray();
+            writeSiblings(siblings, false, json);
             json.writeEndObject();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -77,7 +73,7 @@ public final class ObjectDocument {
             json.writeArrayFieldStart("siblings");
             json.writeStartObject();
             json.writeStringField("contentType", content.contentType());
-            writeValue(content, json);
+            writeValue(content, false, json);
             json.writeEndObject();
             json.writeEndArray();
             json.writeEndObject();
@@ -99,7 +95,7 @@ public final class ObjectDocument {
                 if (found != null) {
                     json.writeStringField("version", found.version().toString());
                     json.writeStringField("contentType", found.content().contentType());
-                    writeValue(found.content(), json);
+                    writeValue(found.content(), false, json);
                 }
                 json.writeEndObject();
             }
@@ -113,11 +109,43 @@ public final class ObjectDocument {
 
     private static void begin(Key key, JsonGenerator json) throws IOException {
         json.writeStartObject();
+        writeKey(key, json);
+    }
+
+    static void writeKey(Key key, JsonGenerator json) throws IOException {
         json.writeStringField("bucket", key.bucket());
         json.writeStringField("key", PercentEncoding.encode(key.bytes()));
     }
 
-    private static void write(Sibling sibling, JsonGenerator json) throws IOException {
+    /**
+     * @param isOneLine whether a JSON value that does not {@linkplain #fitsLine fit a line} is
+     *     written as Base64
+     */
+    static void writeSiblings(Siblings siblings, boolean isOneLine, JsonGenerator json)
+            throws IOException {
+        json.writeArrayFieldStart("siblings");
+        for (Sibling sibling : siblings.values()) {
+            write(sibling, isOneLine, json);
+        }
+        json.writeEndArray();
+    }
+
+    /** Whether a JSON value has no line break, and no spaces around it that a reader would drop. */
+    public static boolean fitsLine(byte[] json) {
+        for (byte b : json) {
+            if (b == '\n' || b == '\r') {
+                return false;
+            }
+        }
+        return json.length > 0 && !isSpace(json[0]) && !isSpace(json[json.length - 1]);
+    }
+
+    private static boolean isSpace(byte b) {
+        return b == ' ' || b == '\t';
+    }
+
+    private static void write(Sibling sibling, boolean isOneLine, JsonGenerator json)
+            throws IOException {
         json.writeStartObject();
         json.writeStringField("dot", sibling.dot().toString());
         switch (sibling.value()) {
@@ -127,7 +155,7 @@ public final class ObjectDocument {
         json.writeStringField(
                 "writtenAt", MILLIS.format(Instant.ofEpochMilli(sibling.writtenAtMillis())));
         if (sibling.value() instanceof Content content) {
-            writeValue(content, json);
+            writeValue(content, isOneLine, json);
         }
         json.writeEndObject();
     }
@@ -136,9 +164,10 @@ public final class ObjectDocument {
      * The value comes last, so that who cuts the document apart finds its bytes between a colon and
      * a brace.
      */
-    private static void writeValue(Content content, JsonGenerator json) throws IOException {
+    private static void writeValue(Content content, boolean isOneLine, JsonGenerator json)
+            throws IOException {
         MediaType type = MediaType.of(content.contentType());
-        if (type.isJson()) {
+        if (type.isJson() && (!isOneLine || fitsLine(content.bytes()))) {
             String text = decode(content.bytes(), StandardCharsets.UTF_8);
             if (text != null && Json.isValue(text)) {
                 json.writeFieldName("json");

@@ -90,7 +90,7 @@ final class ReadResponseWriter {
         }
     }
 
-    private static Problem notFound(Key key, Siblings siblings, boolean hasStrongKeys) {
+    static Problem notFound(Key key, Siblings siblings, boolean hasStrongKeys) {
         if (!siblings.values().isEmpty()) {
             return Problem.notFound("the value under '" + key + "' was deleted");
         }

@@ -10,6 +10,7 @@ import coterie.storage.StoredRecord;
 import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpHeaders;
 import java.math.BigInteger;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -212,5 +213,24 @@ public record RequestHeaders(
     /** The number as it was sent, with however many digits. */
     private static BigInteger sent(String text) {
         return new BigInteger(text);
+    }
+
+    /**
+     * @param request names a request for many keys
+     * @throws RequestRejectedException if a header is present that only one key can have
+     */
+    static void rejectThoseOfOneKey(MultiMap headers, String request) {
+        for (CharSequence name :
+                List.of(
+                        CONTEXT,
+                        "If-Match",
+                        "If-None-Match",
+                        StrongHeaders.REQUEST_ID,
+                        StrongHeaders.FENCE)) {
+            if (headers.contains(name)) {
+                throw RequestRejectedException.badRequest(
+                        name + " applies to one key, not to " + request);
+            }
+        }
     }
 }

@@ -87,6 +87,7 @@ public record ClusterMetadata(
             case Command.Advance advance -> advance(advance);
             case Command.Cancel _ -> settle(membership.cancel(), addresses);
             case Command.SetBucket set -> set(set);
+            case Command.RemoveBucket remove -> remove(remove);
             case Command.Dropped dropped ->
                     with(membership.dropped(dropped.member(), dropped.since()), addresses);
             case Command.Relocate relocate -> relocate(relocate);
@@ -194,6 +195,26 @@ public record ClusterMetadata(
                                         : ReplicationFactors.NONE));
         return new CommandResult(
                 new ClusterMetadata(membership, addresses, changed, id, strong, credentials, lease),
+                null);
+    }
+
+    /** A lease selects the newest format, which keeps out versions that ignore this command. */
+    private CommandResult remove(Command.RemoveBucket remove) {
+        if (!buckets.containsKey(remove.bucket())) {
+            return unchanged();
+        }
+        TreeMap<String, BucketProperties> left =
+                new TreeMap<>(
+                        set(new Command.SetBucket(
+                                        remove.bucket(),
+                                        BucketProperties.DEFAULT,
+                                        remove.forgets()))
+                                .state()
+                                .buckets());
+        left.remove(remove.bucket(), BucketProperties.DEFAULT);
+        return new CommandResult(
+                new ClusterMetadata(
+                        membership, addresses, left, id, strong, credentials, leaseOrDefault()),
                 null);
     }
 

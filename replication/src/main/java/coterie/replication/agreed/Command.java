@@ -106,6 +106,14 @@ public sealed interface Command {
     }
 
     /**
+     * Removes a bucket's properties. If it has had another n, it keeps an entry with the defaults,
+     * because strict reads must still find what was written with that n.
+     *
+     * @param forgets whether the earlier values of n are removed too
+     */
+    record RemoveBucket(String bucket, boolean forgets) implements Command {}
+
+    /**
      * Records that a member has dropped the data that it had to drop.
      *
      * @param since the epoch in which the drop became due

@@ -62,6 +62,8 @@ public final class MetadataCodec {
     private static final int REVOKE_CREDENTIAL = 15;
     private static final int SET_MEMBERS = 16;
     private static final int SET_LEASE = 17;
+    private static final int REMOVE_BUCKET = 18;
+    private static final int REMOVE_BUCKET_AND_EARLIER_N = 19;
 
     /** A word in place of a number of replicas is told from {@link #FIRST_WORD} on. */
     private static final List<ReplicaCount.Word> WORDS = List.of(ReplicaCount.Word.values());
@@ -210,6 +212,7 @@ public final class MetadataCodec {
             }
             case Command.SetMembers set -> put(out, set);
             case Command.SetLease set -> put(out, set);
+            case Command.RemoveBucket remove -> put(out, remove);
             case Command.Advance advance -> {
                 out.u8(ADVANCE);
                 MembershipCodec.put(out, advance.from());
@@ -298,6 +301,8 @@ public final class MetadataCodec {
             case GO_ON -> new Command.NewGeneration(MembershipCodec.epoch(in));
             case SET_MEMBER -> setMember(in);
             case SET_MEMBERS -> setMembers(in);
+            case REMOVE_BUCKET -> new Command.RemoveBucket(bucket(in), false);
+            case REMOVE_BUCKET_AND_EARLIER_N -> new Command.RemoveBucket(bucket(in), true);
             case SET_LEASE -> new Command.SetLease(in.u64(), MembershipCodec.epoch(in));
             case IDENTIFY -> new Command.Identify(new ClusterId(in.text()));
             case SET_DISK -> new Command.SetDisk(new NodeId(in.text()), in.u64());
@@ -337,6 +342,11 @@ public final class MetadataCodec {
         out.u8(SET_MEMBERS);
         out.varint(set.each().size());
         set.each().forEach(one -> put(out, one));
+    }
+
+    private static void put(Output out, Command.RemoveBucket remove) {
+        out.u8(remove.forgets() ? REMOVE_BUCKET_AND_EARLIER_N : REMOVE_BUCKET);
+        out.text(remove.bucket());
     }
 
     private static void put(Output out, Command.SetLease set) {

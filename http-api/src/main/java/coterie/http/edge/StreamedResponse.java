@@ -1,0 +1,81 @@
+package coterie.http.edge;
+
+import io.vertx.core.Future;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpServerResponse;
+import io.vertx.core.http.HttpVersion;
+
+/**
+ * A {@code 200} response whose body is sent in parts. Unsent bytes count against the client's
+ * limit, and a client that stops reading is disconnected. Confined to the exchange's event loop.
+ */
+public final class StreamedResponse {
+
+    private final HttpExchange exchange;
+    private final HttpServerResponse response;
+    private final CharSequence contentType;
+    private final Runnable onSent;
+    private long unsentBytes;
+
+    /**
+     * @param onSent called when a part that had to wait is sent, or its client has gone
+     */
+    public StreamedResponse(HttpExchange exchange, CharSequence contentType, Runnable onSent) {
+        this.exchange = exchange;
+        this.response = exchange.request().response();
+        this.contentType = contentType;
+        this.onSent = onSent;
+    }
+
+    /** Whether the producer should pause. */
+    public boolean isFull() {
+        return unsentBytes > HttpExchange.PIECE_BYTES;
+    }
+
+    /** Sends a part. The bytes are handed over. */
+    public void write(byte[] part) {
+        if (exchange.isOver()) {
+            return;
+        }
+        if (!response.headWritten()) {
+            exchange.header(HttpHeaders.CONTENT_TYPE, contentType).head(200);
+            response.setChunked(true);
+        }
+        track(response.write(HttpExchange.piece(part, 0, part.length)), part.length);
+    }
+
+    /** Sends the last part. If it is the only one, the response has a {@code Content-Length}. */
+    public void end(byte[] part) {
+        if (exchange.isOver()) {
+            exchange.abandon();
+        } else if (!response.headWritten()) {
+            exchange.end(200, contentType, part);
+        } else {
+            Future<Void> sent = response.end(HttpExchange.piece(part, 0, part.length));
+            track(sent, part.length);
+            if (exchange.request().version() == HttpVersion.HTTP_1_0) {
+                // Without chunks, only the end of the connection marks the end of the body.
+                sent.onComplete(_ -> exchange.framing().hangUp());
+            }
+            exchange.finished(200);
+        }
+    }
+
+    private void track(Future<Void> sent, int bytes) {
+        if (sent.isComplete()) {
+            return;
+        }
+        Quota quota = exchange.client().share().bytesOut();
+        unsentBytes += bytes;
+        quota.take(bytes);
+        exchange.meter().leaves();
+        exchange.client().awaitReceipt(sent, 1 + unsentBytes / HttpExchange.PIECE_BYTES);
+        sent.onComplete(_ ->
+                exchange.onLoop(() -> {
+                    unsentBytes -= bytes;
+                    quota.giveBack(bytes);
+                    exchange.meter().left();
+                    onSent.run();
+                }));
+    }
+}

@@ -1,0 +1,100 @@
+package coterie.http.keys;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import coterie.http.edge.HttpExchange;
+import coterie.http.edge.Json;
+import coterie.http.edge.Problem;
+import coterie.http.edge.StreamedResponse;
+import coterie.http.edge.Subrequests;
+import coterie.ring.Key;
+import coterie.storage.version.Siblings;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.TimeUnit;
+
+/** Writes the results of a batch, as lines or as one JSON document. */
+final class BatchResponse implements Subrequests.Sink<KeyResult> {
+
+    /** Results are collected up to this size, because each write is a system call. */
+    private static final int PART_BYTES = 32 * 1024;
+
+    /** A slow batch sends smaller parts, so that its client does not time out. */
+    private static final long PART_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private final boolean isLines;
+    private final StreamedResponse response;
+    private final Runnable onEnd;
+    private ByteArrayOutputStream part = new ByteArrayOutputStream();
+    private long partSinceNanos = System.nanoTime();
+    private boolean isFirst = true;
+
+    /**
+     * @param onReady called when the client has read some of the response
+     */
+    BatchResponse(HttpExchange exchange, boolean isLines, Runnable onReady, Runnable onEnd) {
+        this.isLines = isLines;
+        this.response =
+                new StreamedResponse(
+                        exchange, isLines ? BatchRoute.LINES_TYPE : Json.CONTENT_TYPE, onReady);
+        this.onEnd = onEnd;
+    }
+
+    @Override
+    public boolean isReady() {
+        return !response.isFull();
+    }
+
+    @Override
+    public void accept(KeyResult result) {
+        append(isLines ? "" : isFirst ? "{\"results\":[" : ",");
+        isFirst = false;
+        try (JsonGenerator json = Json.FACTORY.createGenerator(part)) {
+            write(result, json);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        append(isLines ? "\n" : "");
+        long now = System.nanoTime();
+        if (part.size() >= PART_BYTES || now - partSinceNanos >= PART_NANOS) {
+            response.write(part.toByteArray());
+            // A buffer that grew for a large value would be held outside every limit.
+            part = new ByteArrayOutputStream(PART_BYTES);
+            partSinceNanos = now;
+        }
+    }
+
+    private static void write(KeyResult result, JsonGenerator json) throws IOException {
+        json.writeStartObject();
+        json.writeNumberField("status", result.status());
+        Key key = result.key();
+        if (key != null) {
+            ObjectDocument.writeKey(key, json);
+        }
+        if (result.context() != null) {
+            json.writeStringField("context", result.context());
+        }
+        Siblings siblings = result.siblings();
+        if (siblings != null) {
+            ObjectDocument.writeSiblings(siblings, true, json);
+        }
+        Problem problem = result.problem();
+        if (problem != null) {
+            json.writeFieldName("problem");
+            json.writeRawValue(new String(problem.toJson(), StandardCharsets.UTF_8));
+        }
+        json.writeEndObject();
+    }
+
+    private void append(String text) {
+        part.writeBytes(text.getBytes(StandardCharsets.US_ASCII));
+    }
+
+    @Override
+    public void end() {
+        onEnd.run();
+        append(isLines ? "" : "]}");
+        response.end(part.toByteArray());
+    }
+}

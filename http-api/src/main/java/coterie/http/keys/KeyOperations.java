@@ -1,0 +1,199 @@
+package coterie.http.keys;
+
+import coterie.http.edge.HttpExchange;
+import coterie.http.edge.Problem;
+import coterie.http.edge.RequestMeter;
+import coterie.replication.api.Failure;
+import coterie.replication.api.GetRequest;
+import coterie.replication.api.KeyValueStore;
+import coterie.replication.api.PutRequest;
+import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.ReplicaCount;
+import coterie.replication.api.RequestTrace;
+import coterie.replication.api.WriteOutcome;
+import coterie.replication.cluster.ClusterView;
+import coterie.ring.Key;
+import coterie.storage.version.Siblings;
+import coterie.storage.version.Tombstone;
+import coterie.storage.version.Value;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads and writes ordinary keys for single requests, batches and prefix deletes, so that all of
+ * them have the same rules and problems. Listeners are called on the thread of the key's shard.
+ */
+public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMeter meter) {
+
+    /** Parses the consistency headers for a bucket, and confirms a session in the response. */
+    RequestHeaders headers(HttpExchange exchange, String bucket, RequestKind kind) {
+        StrongHeaders.rejectFence(exchange.headers());
+        RequestHeaders asked =
+                RequestHeaders.read(
+                        exchange.headers(),
+                        kind,
+                        cluster.agreed().bucket(bucket),
+                        cluster.claimants());
+        if (asked.isSession()) {
+            exchange.header(RequestHeaders.SESSION, "1");
+        }
+        return asked;
+    }
+
+    void get(
+            Key key,
+            ContextTokens.@Nullable Seen seen,
+            RequestHeaders asked,
+            long timeoutNanos,
+            @Nullable RequestTrace trace,
+            Consumer<ReadOutcome> listener) {
+        store.get(
+                new GetRequest(
+                        key,
+                        seen == null ? null : seen.context(),
+                        asked.n(),
+                        asked.count(),
+                        asked.kind(),
+                        timeoutNanos,
+                        trace),
+                listener);
+    }
+
+    void put(
+            Key key,
+            Value value,
+            ContextTokens.@Nullable Seen seen,
+            RequestHeaders asked,
+            long timeoutNanos,
+            @Nullable RequestTrace trace,
+            Consumer<WriteOutcome> listener) {
+        store.put(
+                new PutRequest(
+                        key,
+                        value,
+                        seen == null ? null : seen.context(),
+                        seen == null ? null : seen.latestMillis(),
+                        asked.n(),
+                        asked.count(),
+                        asked.kind(),
+                        timeoutNanos,
+                        trace),
+                listener);
+    }
+
+    void read(
+            Key key,
+            ContextTokens.@Nullable Seen seen,
+            RequestHeaders asked,
+            long timeoutNanos,
+            Consumer<KeyResult> listener) {
+        get(
+                key,
+                seen,
+                asked,
+                timeoutNanos,
+                null,
+                outcome -> listener.accept(result(key, asked, outcome)));
+    }
+
+    void write(
+            Key key,
+            Value value,
+            ContextTokens.@Nullable Seen seen,
+            RequestHeaders asked,
+            long timeoutNanos,
+            Consumer<KeyResult> listener) {
+        put(
+                key,
+                value,
+                seen,
+                asked,
+                timeoutNanos,
+                null,
+                outcome -> listener.accept(result(key, asked, outcome)));
+    }
+
+    /**
+     * Reads a key and deletes what was read, so that a concurrent write survives. A delete without
+     * a context would instead miss the values that its coordinator lacks.
+     */
+    void readAndDelete(
+            Key key,
+            RequestHeaders reads,
+            RequestHeaders writes,
+            long timeoutNanos,
+            Consumer<KeyResult> listener) {
+        long deadline = System.nanoTime() + timeoutNanos;
+        get(
+                key,
+                null,
+                reads,
+                timeoutNanos,
+                null,
+                outcome -> {
+                    if (outcome instanceof ReadOutcome.Read read && !read.siblings().isAbsent()) {
+                        ContextTokens.Seen seen =
+                                new ContextTokens.Seen(
+                                        read.siblings().context(), read.latestMillis());
+                        write(
+                                key,
+                                Tombstone.TOMBSTONE,
+                                seen,
+                                writes,
+                                Math.max(1, deadline - System.nanoTime()),
+                                listener);
+                    } else {
+                        listener.accept(result(key, reads, outcome));
+                    }
+                });
+    }
+
+    private KeyResult result(Key key, RequestHeaders asked, ReadOutcome outcome) {
+        return switch (outcome) {
+            case ReadOutcome.Read read -> result(key, read);
+            case Failure failure -> KeyResult.failed(key, problem(key, asked, failure, false));
+        };
+    }
+
+    private KeyResult result(Key key, ReadOutcome.Read read) {
+        Siblings siblings = read.siblings();
+        String context =
+                siblings.context().isEmpty()
+                        ? null
+                        : ContextTokens.encode(key, siblings.context(), read.latestMillis());
+        if (siblings.isAbsent()) {
+            Problem problem =
+                    ReadResponseWriter.notFound(
+                            key, siblings, cluster.agreed().strong().areInUse());
+            return new KeyResult(404, key, context, null, problem);
+        }
+        return new KeyResult(
+                siblings.values().size() == 1 ? 200 : 300, key, context, siblings, null);
+    }
+
+    KeyResult result(Key key, RequestHeaders asked, WriteOutcome outcome) {
+        return switch (outcome) {
+            case WriteOutcome.Written written ->
+                    KeyResult.written(
+                            key,
+                            ContextTokens.encode(key, written.context(), written.latestMillis()));
+            case WriteOutcome.Refused rejected ->
+                    KeyResult.failed(key, FailureMapper.problem(rejected.reason()));
+            case Failure failure -> {
+                meter.writeFailed(failure);
+                yield KeyResult.failed(key, problem(key, asked, failure, true));
+            }
+        };
+    }
+
+    Problem problem(Key key, RequestHeaders asked, Failure failure, boolean isWrite) {
+        if (!asked.isSession()) {
+            Problem problem = FailureMapper.problem(failure, isWrite);
+            return failure instanceof Failure.QuorumNotMet missed && missed.required() > 1
+                    ? problem.advising("a lower " + (isWrite ? "W" : "R") + " may succeed")
+                    : problem;
+        }
+        int n = Math.min(cluster.agreed().bucket(key.bucket()).n(), cluster.claimants());
+        return FailureMapper.ofSession(failure, ReplicaCount.Word.QUORUM.of(n), isWrite);
+    }
+}

@@ -1,0 +1,36 @@
+package coterie.http.keys;
+
+import coterie.http.edge.Problem;
+import coterie.http.edge.Subrequests;
+import coterie.ring.Key;
+import coterie.storage.version.Siblings;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The result of one request within a batch or a prefix delete.
+ *
+ * @param key null if the request named no valid key
+ * @param context the token for the client's next write, or null
+ * @param siblings the values that a read found, or null
+ */
+record KeyResult(
+        int status,
+        @Nullable Key key,
+        @Nullable String context,
+        @Nullable Siblings siblings,
+        @Nullable Problem problem)
+        implements Subrequests.Result {
+
+    static KeyResult written(Key key, @Nullable String context) {
+        return new KeyResult(204, key, context, null, null);
+    }
+
+    static KeyResult failed(@Nullable Key key, Problem problem) {
+        return new KeyResult(problem.code().status(), key, null, null, problem);
+    }
+
+    @Override
+    public long bytes() {
+        return siblings == null ? 0 : siblings.sizeBytes();
+    }
+}

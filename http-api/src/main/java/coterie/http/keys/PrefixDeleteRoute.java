@@ -1,0 +1,246 @@
+package coterie.http.keys;
+
+import coterie.http.edge.AdmissionControl;
+import coterie.http.edge.ApiOperation;
+import coterie.http.edge.HeaderValues;
+import coterie.http.edge.HttpExchange;
+import coterie.http.edge.KeyPath;
+import coterie.http.edge.PercentEncoding;
+import coterie.http.edge.Problem;
+import coterie.http.edge.ProblemCode;
+import coterie.http.edge.ReadinessGate;
+import coterie.http.edge.RequestRejectedException;
+import coterie.http.edge.RequestTarget;
+import coterie.http.edge.Subrequests;
+import coterie.replication.api.Failure;
+import coterie.replication.api.ListOutcome;
+import coterie.replication.api.ListRequest;
+import coterie.replication.api.ReplicaCount;
+import coterie.replication.api.StrongKeys;
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
+import coterie.replication.register.Condition;
+import coterie.ring.Key;
+import java.nio.charset.StandardCharsets;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles {@code DELETE /v1/kv/{bucket}} and {@code DELETE /v1/strong/{bucket}}: lists one page of
+ * keys and deletes each of them. The client asks for the next page, so the node keeps no job state.
+ */
+public record PrefixDeleteRoute(
+        KeyOperations keys,
+        StrongKeys strong,
+        ListRoute list,
+        AdmissionControl admission,
+        ReadinessGate gate) {
+
+    private static final Set<String> PARAMETERS = Set.of("prefix", "after", "limit", "all");
+
+    private interface Deleter {
+        void delete(Key key, long timeoutNanos, Consumer<KeyResult> listener);
+    }
+
+    public void deleteOrdinary(HttpExchange exchange, RequestTarget target) {
+        String bucket = KeyPath.bucket(target.path());
+        RequestHeaders.rejectThoseOfOneKey(exchange.headers(), "a delete of many keys");
+        RequestHeaders reads = keys.headers(exchange, bucket, RequestKind.READ);
+        RequestHeaders writes = keys.headers(exchange, bucket, RequestKind.WRITE);
+        // A listing's default of one replica could miss keys that a read would find.
+        ReplicaCount r = reads.count();
+        if (r == null) {
+            r =
+                    reads.isSession()
+                            ? ReplicaCount.Word.QUORUM
+                            : keys.cluster().agreed().bucket(bucket).r();
+        }
+        deletePage(
+                exchange,
+                page(target, bucket, r, reads.timeoutNanos()),
+                keys.store()::list,
+                ApiOperation.DELETE,
+                (key, nanos, listener) -> keys.readAndDelete(key, reads, writes, nanos, listener));
+    }
+
+    public void deleteStrong(HttpExchange exchange, RequestTarget target) {
+        String bucket = KeyPath.bucket(target.path());
+        StrongHeaders.rejectOthers(exchange.headers());
+        RequestHeaders.rejectThoseOfOneKey(exchange.headers(), "a delete of many keys");
+        deletePage(
+                exchange,
+                page(target, bucket, null, HeaderValues.timeoutNanos(exchange.headers())),
+                strong::listStrong,
+                ApiOperation.STRONG_DELETE,
+                this::deleteStrongKey);
+    }
+
+    private void deleteStrongKey(Key key, long timeoutNanos, Consumer<KeyResult> listener) {
+        StrongRequest.Change delete = new StrongRequest.Change(Condition.Always.ALWAYS, null);
+        strong.strong(
+                new StrongRequest(key, delete, null, timeoutNanos),
+                outcome -> listener.accept(result(key, outcome)));
+    }
+
+    private KeyResult result(Key key, StrongOutcome outcome) {
+        if (outcome instanceof Failure failure) {
+            keys.meter().writeFailed(failure);
+            return KeyResult.failed(key, FailureMapper.problem(failure, true));
+        }
+        // Without a condition, a fencing token or an id, a delete has no other outcome.
+        return ((StrongOutcome.Changed) outcome).version() == null
+                ? KeyResult.failed(key, Problem.notFound("there is no value under '" + key + "'"))
+                : KeyResult.written(key, null);
+    }
+
+    private ListRequest page(
+            RequestTarget target, String bucket, @Nullable ReplicaCount r, long timeoutNanos) {
+        Map<String, byte[]> parameters = target.parameters(PARAMETERS);
+        ListRequest page = list.request(parameters, bucket, r, timeoutNanos);
+        byte[] given = parameters.get("all");
+        String all = given == null ? "false" : new String(given, StandardCharsets.UTF_8);
+        if (!all.equals("true") && !all.equals("false")) {
+            throw HeaderValues.oneOf("query parameter all", all, "true or false");
+        }
+        if (page.prefix().length == 0 && all.equals("false")) {
+            throw RequestRejectedException.badRequest(
+                    "the prefix is empty: give a prefix, or all=true to delete every key of '"
+                            + bucket
+                            + "'");
+        }
+        return page;
+    }
+
+    private void deletePage(
+            HttpExchange exchange,
+            ListRequest request,
+            BiConsumer<ListRequest, Consumer<ListOutcome>> listing,
+            ApiOperation operation,
+            Deleter deleter) {
+        listing.accept(
+                request,
+                outcome ->
+                        exchange.onLoop(() -> {
+                            switch (outcome) {
+                                case ListOutcome.Listed listed -> {
+                                    PageDelete page =
+                                            new PageDelete(
+                                                    exchange, request, listed, operation, deleter);
+                                    new Subrequests<>(
+                                                    exchange,
+                                                    admission,
+                                                    gate,
+                                                    request.timeoutNanos(),
+                                                    page,
+                                                    page)
+                                            .resume();
+                                }
+                                case Failure failure ->
+                                        exchange.problem(
+                                                FailureMapper.problem(failure, false)
+                                                        .with("outcome", "not-applied"));
+                            }
+                        }));
+    }
+
+    private record KeyDelete(Key key, ApiOperation operation, Deleter deleter)
+            implements Subrequests.Subrequest<KeyResult> {
+
+        @Override
+        public void start(long timeoutNanos, Consumer<KeyResult> listener) {
+            deleter.delete(key, timeoutNanos, listener);
+        }
+
+        @Override
+        public KeyResult failed(Problem problem) {
+            return KeyResult.failed(key, problem);
+        }
+    }
+
+    /**
+     * The deletes of one page. It ends early after a failure, or after half of the timeout, so that
+     * a slow cluster still responds before its client gives up.
+     */
+    private static final class PageDelete
+            implements Iterator<KeyDelete>, Subrequests.Sink<KeyResult> {
+
+        private final HttpExchange exchange;
+        private final ListRequest request;
+        private final ListOutcome.Listed listed;
+        private final ApiOperation operation;
+        private final Deleter deleter;
+        private final long sinceNanos = System.nanoTime();
+        private int started;
+        private int deleted;
+        private @Nullable Problem failure;
+
+        PageDelete(
+                HttpExchange exchange,
+                ListRequest request,
+                ListOutcome.Listed listed,
+                ApiOperation operation,
+                Deleter deleter) {
+            this.exchange = exchange;
+            this.request = request;
+            this.listed = listed;
+            this.operation = operation;
+            this.deleter = deleter;
+        }
+
+        @Override
+        public boolean hasNext() {
+            return started < listed.keys().size()
+                    && failure == null
+                    && (started == 0
+                            || System.nanoTime() - sinceNanos < request.timeoutNanos() / 2);
+        }
+
+        @Override
+        public KeyDelete next() {
+            return new KeyDelete(
+                    Key.of(request.bucket(), listed.keys().get(started++)), operation, deleter);
+        }
+
+        @Override
+        public boolean isReady() {
+            return true;
+        }
+
+        @Override
+        public void accept(KeyResult result) {
+            Problem problem = result.problem();
+            if (problem == null) {
+                deleted++;
+            } else if (failure == null && problem.code() != ProblemCode.NOT_FOUND) {
+                failure = problem;
+            }
+        }
+
+        @Override
+        public void end() {
+            if (exchange.isOver()) {
+                exchange.abandon();
+            } else if (failure != null) {
+                exchange.problem(
+                        failure.advising("part of the page may be deleted, so repeat the request")
+                                .with("outcome", "unknown")
+                                .with("deleted", deleted));
+            } else {
+                Map<String, Object> document = new LinkedHashMap<>(Map.of("deleted", deleted));
+                byte[] next =
+                        started < listed.keys().size()
+                                ? listed.keys().get(started - 1)
+                                : listed.next();
+                if (next != null) {
+                    document.put("next", PercentEncoding.encode(next));
+                }
+                exchange.json(200, document);
+            }
+        }
+    }
+}

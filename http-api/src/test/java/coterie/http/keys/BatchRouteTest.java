@@ -1,0 +1,408 @@
+package coterie.http.keys;
+
+import static coterie.http.BadInputTest.assertProblem;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import coterie.http.ApiServer;
+import coterie.http.RawClient;
+import coterie.http.edge.AccessPolicy;
+import coterie.http.edge.ClientLimits;
+import coterie.http.edge.Subrequests;
+import coterie.replication.agreed.Command;
+import coterie.replication.api.Failure;
+import coterie.replication.api.ReplicaCount;
+import coterie.ring.ClusterId;
+import coterie.security.Secrets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class BatchRouteTest {
+
+    private static final String LINES = "Content-Type: application/x-ndjson";
+    private static final String JSON = "Content-Type: application/json";
+
+    @AutoClose private final ApiServer api = server(10_000, 16 << 20);
+
+    private static ApiServer server(int requests, long bytes) {
+        return new ApiServer(
+                new ClientLimits(
+                        100,
+                        requests,
+                        bytes,
+                        100,
+                        1_000,
+                        Duration.ofSeconds(30),
+                        Duration.ofMinutes(2)),
+                new AccessPolicy(Secrets.NONE, false, false));
+    }
+
+    private static String op(String op, String key, String more) {
+        return ("{'op':'" + op + "','bucket':'b','key':'" + key + "'" + more + "}")
+                .replace('\'', '"');
+    }
+
+    private static String lines(int count, IntFunction<String> line) {
+        return IntStream.range(0, count).mapToObj(line).collect(Collectors.joining("\n"));
+    }
+
+    private JsonNode results(List<String> requests, String... headers) {
+        List<String> all = new ArrayList<>(List.of(headers));
+        all.add(JSON);
+        RawClient.Response response =
+                api.send(
+                        "POST",
+                        "/v1/batch",
+                        "{\"requests\":[" + String.join(",", requests) + "]}",
+                        all.toArray(String[]::new));
+        assertThat(response.status()).as(response.text()).isEqualTo(200);
+        return response.json().get("results");
+    }
+
+    private static List<Integer> statuses(JsonNode results) {
+        return results.valueStream().map(result -> result.get("status").intValue()).toList();
+    }
+
+    private static RawClient begin(ApiServer server, String body) {
+        return server.client()
+                .send(
+                        "POST /v1/batch HTTP/1.1\r\nHost: x\r\n"
+                                + LINES
+                                + "\r\nContent-Length: "
+                                + body.length()
+                                + "\r\n\r\n"
+                                + body);
+    }
+
+    /** Each look is a round trip, in which the event loop does what is waiting. */
+    private static void await(ApiServer server, BooleanSupplier condition) {
+        for (int look = 0; look < 3 || !condition.getAsBoolean(); look++) {
+            assertThat(look).as("looks").isLessThan(20_000);
+            server.request("GET", "/health/live");
+        }
+    }
+
+    private static void awaitRelease(ApiServer server) {
+        await(
+                server,
+                () ->
+                        server.registry.get("coterie.http.requests.running").gauge().value() == 0
+                                && server.registry.get("coterie.http.held.bytes").gauge().value()
+                                        < 500);
+    }
+
+    @Test
+    void eachRequestGetsTheResultThatItWouldGetAlone() {
+        JsonNode results =
+                results(
+                        List.of(
+                                op("put", "ü 100%25", ",'json':{'a': 1.10}"),
+                                op("get", "ü 100%25", ""),
+                                op("put", "k", ",'text':'one'"),
+                                op("put", "k", ",'base64':'AAE='"),
+                                op("get", "k", ""),
+                                op("delete", "k", ""),
+                                op("get", "k", ""),
+                                op("get", "never", "")));
+
+        assertThat(statuses(results)).containsExactly(204, 200, 204, 204, 300, 204, 404, 404);
+        assertThat(api.request("GET", "/v1/kv/b/%C3%BC%20100%25").text())
+                .isEqualTo("{\"a\": 1.10}");
+        assertThat(results.get(4).get("siblings")).hasSize(2);
+        assertThat(results.get(6).get("context").asText())
+                .isEqualTo(api.request("GET", "/v1/kv/b/k").given("Coterie-Context"));
+        assertThat(results.get(7).at("/problem/type").asText()).endsWith(":not-found");
+
+        String context = results.get(1).get("context").asText();
+        assertThat(
+                        statuses(
+                                results(
+                                        List.of(
+                                                op(
+                                                        "put",
+                                                        "ü 100%25",
+                                                        ",'text':'x','context':'" + context + "'"),
+                                                op("get", "ü 100%25", "")))))
+                .containsExactly(204, 200);
+        assertThat(
+                        api.registry
+                                .get("coterie.operation.duration")
+                                .tag("operation", "put")
+                                .timer()
+                                .count())
+                .isEqualTo(4);
+    }
+
+    @Test
+    void aResultIsOneLineWhateverItsValue() {
+        api.put("/v1/kv/b/k", "{\n}", JSON);
+
+        RawClient.Response response =
+                api.send(
+                        "POST",
+                        "/v1/batch",
+                        "\uFEFF"
+                                + op("put", "j", ",'json':[1]")
+                                + "\r\n\r\n"
+                                + op("get", "k", "")
+                                + op("get", "j", ""),
+                        LINES);
+
+        assertThat(response.given("Content-Type")).isEqualTo("application/x-ndjson");
+        assertThat(response.text().lines())
+                .satisfiesExactly(
+                        line -> assertThat(line).startsWith("{\"status\":204,"),
+                        line -> assertThat(line).endsWith("\"base64\":\"ewp9\"}]}"),
+                        line -> assertThat(line).endsWith("\"json\":[1]}]}"));
+    }
+
+    @Test
+    void aBadKeyValueOrContextFailsOnlyItsOwnRequest() {
+        api.store.nextRead = Failure.Overloaded.OVERLOADED;
+
+        JsonNode results =
+                results(
+                        List.of(
+                                op("get", "x".repeat(401), ""),
+                                op("get", "", ""),
+                                op("put", "k", ""),
+                                op("get", "k", ",'text':'v'"),
+                                op("put", "k", ",'text':'" + "v".repeat(1_001) + "'"),
+                                op("put", "k", ",'base64':'?'"),
+                                op("delete", "k", ",'context':'AAAA'"),
+                                op("get", "k", ""),
+                                op("put", "k", ",'text':'v'")));
+
+        assertThat(statuses(results)).containsExactly(414, 400, 400, 400, 413, 400, 400, 429, 204);
+        assertThat(api.store.puts).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '"',
+            textBlock =
+                    """
+                    {'op':'get','bucket':'b','key':        | line 2
+                    {'op':'swap','bucket':'b','key':'k'}   | line 2 has 'swap' as op
+                    {'op':'get','bucket':'b','kye':'k'}    | line 2 has 'kye'
+                    {'bucket':'b','key':'k'}               | line 2 lacks 'op'
+                    []                                     | line 2 is '['
+                    """)
+    void aMalformedLineIsNamedAndNothingIsDone(String line, String named) {
+        String body = op("put", "k", ",'text':'v'") + "\n" + line.replace('\'', '"');
+
+        assertProblem(api.send("POST", "/v1/batch", body, LINES), 400, "bad-request", named);
+        assertThat(api.store.puts).isEmpty();
+    }
+
+    @Test
+    void aBatchOverItsLimitsOrWithHeadersOfOneKeyDoesNothing() {
+        String put = op("put", "k", ",'text':'v'");
+        assertProblem(
+                api.send("POST", "/v1/batch", lines(1_001, _ -> put), LINES),
+                413,
+                "value-too-large",
+                "1000 requests");
+        assertProblem(
+                api.send("POST", "/v1/batch", put + " ".repeat(8 << 20), LINES),
+                413,
+                "value-too-large",
+                "8388608");
+        assertProblem(api.send("POST", "/v1/batch", " ", LINES), 400, "bad-request", "no request");
+        assertProblem(api.send("POST", "/v1/batch", put, JSON), 400, "bad-request", "x-ndjson");
+        assertProblem(api.send("POST", "/v1/batch", put), 400, "bad-request", "Content-Type");
+        for (String header :
+                List.of(
+                        "Coterie-Context",
+                        "If-Match",
+                        "Coterie-Request-Id",
+                        "Coterie-Fence",
+                        "Coterie-R")) {
+            assertProblem(
+                    api.send("POST", "/v1/batch", put, LINES, header + ": x"),
+                    400,
+                    "bad-request",
+                    header);
+        }
+        assertThat(api.store.puts).isEmpty();
+        awaitRelease(api);
+    }
+
+    @Test
+    void quorumHeadersApplyToEachRequest() {
+        List<String> both = List.of(op("put", "k", ",'text':'v'"), op("get", "k", ""));
+
+        assertThat(statuses(results(both, "Coterie-W: all", "Coterie-R: 4")))
+                .containsExactly(204, 400);
+        assertThat(api.store.puts.getFirst().w()).isEqualTo(ReplicaCount.Word.ALL);
+    }
+
+    @Test
+    void theRoleIsCheckedForEachRequest() {
+        api.store.agree(new Command.SetStrongCopies(3));
+        api.store.agree(new Command.Identify(new ClusterId("00000000000000aa")));
+        String admin =
+                "Authorization: Bearer "
+                        + api.put("/v1/tokens/root", "{\"roles\":[\"admin\"]}")
+                                .json()
+                                .get("token")
+                                .asText();
+        String reader =
+                "Authorization: Bearer "
+                        + api.put("/v1/tokens/r", "{\"roles\":[\"read:b\"]}", admin)
+                                .json()
+                                .get("token")
+                                .asText();
+
+        JsonNode results =
+                results(
+                        List.of(
+                                op("get", "k", ""),
+                                op("get", "k", "").replace("\"b\"", "\"c\""),
+                                op("delete", "k", "")),
+                        reader);
+
+        assertThat(statuses(results)).containsExactly(404, 403, 403);
+    }
+
+    @Test
+    void resultsKeepTheirOrderAndOneKeysRequestsRunInTurn() {
+        api.store.holdsResponses = true;
+        try (RawClient client =
+                begin(
+                        api,
+                        lines(10, i -> op("put", i < 8 ? "k" + i : "k0", ",'text':'" + i + "'")))) {
+            for (int expected : List.of(8, 1, 1)) {
+                await(api, () -> api.store.heldResponses.size() >= expected);
+                List<Runnable> responses = new ArrayList<>();
+                api.store.heldResponses.drainTo(responses);
+                assertThat(responses).hasSize(expected);
+                Collections.reverse(responses);
+                responses.forEach(Runnable::run);
+            }
+            assertThat(
+                            client.receive()
+                                    .text()
+                                    .lines()
+                                    .map(line -> line.replaceAll(".*\"key\":\"k(\\d)\".*", "$1")))
+                    .containsExactly("0", "1", "2", "3", "4", "5", "6", "7", "0", "0");
+        }
+    }
+
+    @Test
+    void nothingStartsAfterTheClientHasGone() {
+        api.store.holdsResponses = true;
+        RawClient client = begin(api, lines(500, i -> op("put", "k" + i, ",'text':'v'")));
+        await(api, () -> api.store.heldResponses.size() >= Subrequests.WINDOW);
+
+        client.reset();
+        await(api, () -> api.registry.get("coterie.http.connections").gauge().value() <= 1);
+        api.store.heldResponses.forEach(Runnable::run);
+
+        awaitRelease(api);
+        assertThat(api.store.puts).hasSize(Subrequests.WINDOW);
+    }
+
+    @Test
+    void aBatchSlowsDownAtTheRequestLimitInsteadOfFailing() {
+        try (ApiServer small = server(3, 1 << 20)) {
+            small.store.holdsResponses = true;
+            try (RawClient client =
+                    begin(small, lines(20, i -> op("put", "k" + i, ",'text':'v'")))) {
+                await(small, () -> small.store.heldResponses.size() >= 3);
+                assertThat(small.store.heldResponses).hasSize(3);
+                small.store.holdsResponses = false;
+                List.copyOf(small.store.heldResponses).forEach(Runnable::run);
+
+                assertThat(client.receive().text().lines())
+                        .hasSize(20)
+                        .allMatch(line -> line.startsWith("{\"status\":204"));
+            }
+            assertThat(small.request("GET", "/v1/kv/b/k19").status()).isEqualTo(200);
+        }
+    }
+
+    @Test
+    void aClientThatDoesNotReadStopsItsBatchUntilItDoes() {
+        api.store.storeLarge("b", "k", 64 << 10);
+        try (RawClient client = begin(api, lines(1_000, _ -> op("get", "k", "")))) {
+            await(api, () -> api.leaving() > 3);
+            int[] stable = {0, 0};
+            await(
+                    api,
+                    () -> {
+                        int reads = api.store.readCount();
+                        stable[1] = reads == stable[0] ? stable[1] + 1 : 0;
+                        stable[0] = reads;
+                        return stable[1] > 50;
+                    });
+            assertThat(api.store.readCount()).isLessThan(500);
+
+            assertThat(client.receive().text().lines())
+                    .hasSize(1_000)
+                    .allMatch(line -> line.startsWith("{\"status\":200"));
+        }
+        awaitRelease(api);
+    }
+
+    @Test
+    void anExceptionFailsOneRequest() {
+        api.store.brokenGet = 2;
+
+        assertThat(
+                        statuses(
+                                results(
+                                        List.of(
+                                                op("get", "a", ""),
+                                                op("get", "b", ""),
+                                                op("get", "c", "")))))
+                .containsExactly(404, 500, 404);
+    }
+
+    @Test
+    void aCorruptedBodyIsRejectedOrRunButNeverAnInternalError() {
+        String requests =
+                op("put", "k%41", ",'json':{'a':[1,'ü']}")
+                        + ","
+                        + op("put", "t", ",'text':'x','contentType':'text/a; charset=latin1'")
+                        + ","
+                        + op("get", "k", ",'context':'AQ'");
+        SplittableRandom random = new SplittableRandom(1);
+        try (RawClient client = api.client()) {
+            for (int i = 0; i < Integer.getInteger("fuzz.inputs", 2_000) / 4; i++) {
+                boolean isLines = i % 2 == 0;
+                byte[] body =
+                        (isLines
+                                        ? requests.replace(",{", "\n{")
+                                        : "{\"requests\":[" + requests + "]}")
+                                .getBytes(UTF_8);
+                for (int changes = random.nextInt(1, 4); changes > 0; changes--) {
+                    body[random.nextInt(body.length)] =
+                            random.nextBoolean()
+                                    ? body[random.nextInt(body.length)]
+                                    : (byte) random.nextInt();
+                }
+                RawClient.Response response =
+                        client.request("POST", "/v1/batch", body, isLines ? LINES : JSON);
+
+                assertThat(response.status()).as(new String(body, UTF_8)).isIn(200, 400);
+                assertThat(response.text())
+                        .as(new String(body, UTF_8))
+                        .doesNotContain("problem:internal");
+            }
+        }
+    }
+}

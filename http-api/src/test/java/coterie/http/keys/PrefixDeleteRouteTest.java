@@ -1,0 +1,137 @@
+package coterie.http.keys;
+
+import static coterie.http.BadInputTest.assertProblem;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.http.ApiServer;
+import coterie.http.RawClient;
+import coterie.replication.agreed.Command;
+import coterie.replication.api.Failure;
+import coterie.replication.api.ReplicaCount;
+import coterie.ring.NodeId;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class PrefixDeleteRouteTest {
+
+    @AutoClose private final ApiServer api = new ApiServer(3);
+
+    private void store(String path, String... keys) {
+        for (String key : keys) {
+            assertThat(api.put(path + "/" + key, "v").status()).isEqualTo(204);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/v1/kv/b", "/v1/strong/b"})
+    void deletesPageByPageAndOnlyThePrefix(String path) {
+        store(path, "a", "t1", "t2", "t3", "u");
+
+        assertThat(api.request("DELETE", path + "?prefix=t&limit=2").text())
+                .isEqualTo("{\"deleted\":2,\"next\":\"t2\"}");
+        assertThat(api.request("DELETE", path + "?prefix=t&after=t2").text())
+                .isEqualTo("{\"deleted\":1}");
+        assertThat(api.request("GET", path).text()).isEqualTo("{\"keys\":[\"a\",\"u\"]}");
+        assertThat(api.request("DELETE", path + "?all=true").text()).isEqualTo("{\"deleted\":2}");
+        assertThat(api.request("DELETE", path + "?all=true").text()).isEqualTo("{\"deleted\":0}");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/v1/kv/b", "/v1/strong/b"})
+    void deletingEverythingMustBeAskedFor(String path) {
+        store(path, "a");
+
+        for (String query : List.of("", "?prefix=", "?all=false", "?after=0")) {
+            assertProblem(api.request("DELETE", path + query), 400, "bad-request", "all=true");
+        }
+        assertProblem(
+                api.request("DELETE", path + "?all=yes"), 400, "bad-request", "true or false");
+        assertProblem(
+                api.request("DELETE", path + "?all=true&prefx=z"), 400, "bad-request", "prefx");
+        assertProblem(
+                api.request("DELETE", path + "?all=true", "If-Match: *"),
+                400,
+                "bad-request",
+                "If-Match");
+        assertThat(api.request("GET", path + "/a").status()).isEqualTo(200);
+    }
+
+    @Test
+    void aWriteBetweenTheReadAndTheDeleteSurvives() throws InterruptedException {
+        store("/v1/kv/b", "k");
+        api.store.holdsResponses = true;
+        CompletableFuture<RawClient.Response> deleted =
+                CompletableFuture.supplyAsync(() -> api.request("DELETE", "/v1/kv/b?all=true"));
+        Runnable read = api.store.heldResponses.take();
+        api.store.holdsResponses = false;
+
+        api.put("/v1/kv/b/k", "concurrent", "Content-Type: text/plain");
+        read.run();
+
+        assertThat(deleted.join().status()).isEqualTo(200);
+        assertThat(api.request("GET", "/v1/kv/b/k").json().findValuesAsText("text"))
+                .containsExactly("concurrent");
+        assertThat(api.store.lists.getFirst().r()).isEqualTo(ReplicaCount.Word.QUORUM);
+    }
+
+    @Test
+    void aFailedPageSaysHowManyKeysItDeletedAndCanBeRepeated() {
+        store("/v1/kv/b", "a", "b", "c");
+        api.store.nextWrite = Failure.Overloaded.OVERLOADED;
+
+        RawClient.Response failed = api.request("DELETE", "/v1/kv/b?all=true");
+
+        assertProblem(failed, 429, "overloaded", "repeat the request");
+        assertThat(failed.json().get("deleted").intValue()).isEqualTo(2);
+        assertThat(api.request("DELETE", "/v1/kv/b?all=true").text()).isEqualTo("{\"deleted\":1}");
+    }
+
+    @Test
+    void aSlowPageEndsEarlyWithTheKeyToContinueAfter() {
+        for (int i = 100; i < 200; i++) {
+            store("/v1/kv/b", "k" + i);
+        }
+        api.store.writeNanos = 2_000_000;
+
+        RawClient.Response page =
+                api.request("DELETE", "/v1/kv/b?all=true", "Coterie-Timeout-Ms: 2");
+
+        int deleted = page.json().get("deleted").intValue();
+        assertThat(deleted).isBetween(1, 99);
+        assertThat(page.json().get("next").asText()).isEqualTo("k" + (99 + deleted));
+    }
+
+    @Test
+    void propertiesAreRemovedButAnEarlierNIsKeptUnlessItIsForgotten() {
+        api.store.agree(new Command.SetStrongCopies(3));
+        api.put("/v1/buckets/plain", "{\"w\":\"all\"}");
+        api.put("/v1/buckets/wide", "{\"n\":2}");
+
+        assertThat(api.request("DELETE", "/v1/buckets/plain").status()).isEqualTo(204);
+        assertThat(api.request("DELETE", "/v1/buckets/wide").status()).isEqualTo(204);
+
+        assertThat(api.store.agreed().buckets()).containsOnlyKeys("wide");
+        assertThat(api.request("GET", "/v1/buckets/wide").given("Coterie-Earlier-N"))
+                .isEqualTo("2");
+        api.request("DELETE", "/v1/buckets/wide?forget=earlier-n");
+        assertThat(api.store.agreed().buckets()).isEmpty();
+    }
+
+    @Test
+    void besideAnOldMemberPropertiesAreResetInTheOldFormat() {
+        api.store.oldMembers = List.of(new NodeId("n3"));
+        api.put("/v1/buckets/b", "{\"w\":\"all\"}");
+
+        assertThat(api.request("DELETE", "/v1/buckets/b").status()).isEqualTo(204);
+        assertThat(api.request("DELETE", "/v1/buckets/never").status()).isEqualTo(204);
+
+        assertThat(api.request("GET", "/v1/buckets/b").json().get("w").asText())
+                .isEqualTo("quorum");
+        assertThat(api.store.agreed().buckets()).containsOnlyKeys("b");
+        assertThat(api.store.agreed().lease()).isNull();
+    }
+}
