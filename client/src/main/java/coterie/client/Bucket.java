@@ -16,25 +16,27 @@ public final class Bucket<T> {
     private static final String CONTEXT = "Coterie-Context";
 
     private final Coterie client;
+    private final String name;
     private final String path;
     private final Codec<T> codec;
     private final BinaryOperator<T> merge;
 
     Bucket(Coterie client, String name, Codec<T> codec, BinaryOperator<T> merge) {
         this.client = client;
+        this.name = name;
         this.path = "/v1/kv/" + Request.escape(name);
         this.codec = codec;
         this.merge = merge;
     }
 
-    /** A value wins over a delete that did not know of it. */
+    /** Reads a key and merges its siblings. A value wins over a concurrent delete. */
     public CompletableFuture<Versioned<T>> get(String key) {
         return client.send(request("GET", key))
-                .thenApply(response ->
-                        new Versioned<>(
-                                key,
-                                siblings(response).map(codec::decode).reduce(merge),
-                                response.header(CONTEXT)));
+                .thenApply(response -> merged(key, siblings(response), response.header(CONTEXT)));
+    }
+
+    Versioned<T> merged(String key, Stream<byte[]> siblings, @Nullable String context) {
+        return new Versioned<>(key, siblings.map(codec::decode).reduce(merge), context);
     }
 
     private static Stream<byte[]> siblings(Response response) {
@@ -48,8 +50,8 @@ public final class Bucket<T> {
     }
 
     /**
-     * Reads the key, and replaces what was read. What others write meanwhile stays, and is merged
-     * by the next read.
+     * Reads a key, applies the function, and replaces what was read. This is not atomic: a
+     * concurrent write becomes a sibling, which the next read merges.
      */
     public CompletableFuture<Versioned<T>> update(String key, Function<Optional<T>, T> change) {
         return get(key).thenCompose(read -> put(read, change.apply(read.value())));
@@ -68,7 +70,7 @@ public final class Bucket<T> {
                                 response.successful().header(CONTEXT)));
     }
 
-    /** Writes without a read: the value stands beside any that is there. */
+    /** Writes without a read. The value becomes a sibling of any existing one. */
     public CompletableFuture<Versioned<T>> add(String key, T value) {
         return put(new Versioned<>(key, Optional.empty(), null), value);
     }
@@ -87,8 +89,40 @@ public final class Bucket<T> {
                                 response.successful().header(CONTEXT)));
     }
 
+    /**
+     * Lists a page of the keys with this prefix, after the {@link KeyPage#next} of the previous
+     * page, or from the start if that is null.
+     */
     public CompletableFuture<KeyPage> keys(String prefix, @Nullable String after) {
-        return KeyPage.read(client, path, prefix, after);
+        return KeyPage.read(client.forListing(), path, prefix, after);
+    }
+
+    /**
+     * Deletes the keys with this prefix, which must not be empty. This is not atomic: a key that is
+     * written meanwhile may survive, and after a failure the call can be repeated.
+     *
+     * @return the number of deleted keys, without those of attempts that failed
+     */
+    public CompletableFuture<Long> deleteByPrefix(String prefix) {
+        return PrefixDelete.byPrefix(client, path, prefix);
+    }
+
+    /** Like {@link #deleteByPrefix}, for every key. */
+    public CompletableFuture<Long> deleteAll() {
+        return PrefixDelete.all(client, path);
+    }
+
+    /** Returns a view of this bucket whose methods wait for their result. */
+    public BlockingBucket<T> blocking() {
+        return new BlockingBucket<>(this);
+    }
+
+    String name() {
+        return name;
+    }
+
+    Codec<T> codec() {
+        return codec;
     }
 
     private Request request(String method, String key) {

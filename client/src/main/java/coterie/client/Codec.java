@@ -13,8 +13,11 @@ import java.util.Objects;
 public record Codec<T>(
         String contentType, Conversion<T, byte[]> encoder, Conversion<byte[], T> decoder) {
 
+    /** Stores bytes as they are. */
     public static final Codec<byte[]> BYTES =
             new Codec<>("application/octet-stream", bytes -> bytes, bytes -> bytes);
+
+    /** Stores text in UTF-8. */
     public static final Codec<String> TEXT =
             new Codec<>(
                     "text/plain; charset=utf-8",
@@ -27,15 +30,20 @@ public record Codec<T>(
         B apply(A from) throws IOException;
     }
 
+    /**
+     * Stores a type as JSON, with {@code java.time} values as ISO 8601 strings. Unknown fields are
+     * ignored, so a value that is read and written back loses them.
+     */
     public static <T> Codec<T> json(Class<T> type) {
-        return json(DocumentCodec.JSON, DocumentCodec.JSON.constructType(type));
+        return json(JsonValues.MAPPER, JsonValues.MAPPER.constructType(type));
     }
 
+    /** Like {@link #json(Class)}, for a generic type. */
     public static <T> Codec<T> json(TypeReference<T> type) {
-        return json(DocumentCodec.JSON, DocumentCodec.JSON.constructType(type));
+        return json(JsonValues.MAPPER, JsonValues.MAPPER.constructType(type));
     }
 
-    /** By a mapper of your own. */
+    /** Stores a type as JSON with the application's own mapper. */
     public static <T> Codec<T> json(ObjectMapper mapper, JavaType type) {
         return new Codec<>(
                 "application/json",

@@ -9,20 +9,31 @@ import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BinaryOperator;
+import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client for one cluster. It is immutable and thread-safe, so create one instance and share it.
- * No method blocks, and futures fail with a {@link CoterieException}.
+ * A client of one cluster. It is immutable and thread-safe: create one, share it, and close it at
+ * the end. No method blocks, and futures fail with a {@link CoterieException}. {@link #blocking}
+ * returns a view that waits.
  */
-public final class Coterie {
+public final class Coterie implements AutoCloseable {
+
+    /** The client waits so much longer than a node, so that the node can report its own timeout. */
+    private static final Duration GRACE = Duration.ofSeconds(2);
+
+    private static final List<String> SESSION_HEADERS =
+            List.of("Coterie-Consistency", "Coterie-Session");
+    private static final List<String> QUORUM_HEADERS =
+            List.of("Coterie-N", "Coterie-R", "Coterie-W", "Coterie-Quorum");
 
     private final RequestDispatcher nodes;
     private final Map<String, String> headers;
@@ -34,11 +45,15 @@ public final class Coterie {
         this.headers = headers;
     }
 
-    /** A client of these nodes, such as {@code http://127.0.0.1:8101}, which are asked in turn. */
+    /**
+     * Returns a client of these nodes, such as {@code http://127.0.0.1:8101}, with default
+     * settings.
+     */
     public static Coterie of(String... urls) {
         return builder(urls).build();
     }
 
+    /** Begins to configure a client of these nodes, which it uses in rotation. */
     public static Builder builder(String... urls) {
         return new Builder(List.of(urls));
     }
@@ -49,7 +64,8 @@ public final class Coterie {
         private final List<String> urls;
         private Map<String, String> headers = Map.of();
         private @Nullable SSLContext tls;
-        private Duration patience = Duration.ofSeconds(10);
+        private int maxConnections = 64;
+        private Duration timeout = Duration.ofSeconds(10);
         private int attempts = 5;
         private boolean probes;
 
@@ -57,6 +73,7 @@ public final class Coterie {
             this.urls = urls;
         }
 
+        /** Sets the access token. */
         public Builder token(String token) {
             if (!token.strip().matches("[!-~]+")) {
                 throw new IllegalArgumentException(
@@ -66,16 +83,13 @@ public final class Coterie {
             return this;
         }
 
-        /**
-         * Whom to trust in the place of the system's authorities, and with which certificate to
-         * come.
-         */
+        /** Sets the trusted CAs and the client certificate, instead of the system's. */
         public Builder tls(SSLContext context) {
             tls = context;
             return this;
         }
 
-        /** Trusts the authorities of a PEM file alone. */
+        /** Trusts only the CA certificates in a PEM file. */
         public Builder trust(Path authorities) throws IOException, GeneralSecurityException {
             KeyStore store = KeyStore.getInstance("PKCS12");
             store.load(null, null);
@@ -92,16 +106,32 @@ public final class Coterie {
             return tls(context);
         }
 
-        /**
-         * How long a node's answer is waited for; 10 s unless set. Keep it above {@code
-         * Coterie-Timeout-Ms}.
-         */
+        /** The same as {@link #timeout}. */
         public Builder patience(Duration time) {
-            patience = time;
+            return timeout(time);
+        }
+
+        /** Sets how long each attempt waits for its response. The default is 10 s. */
+        public Builder timeout(Duration time) {
+            timeout = time;
             return this;
         }
 
-        /** How often a request is sent at most, where its outcome allows that; 5 unless set. */
+        /**
+         * Sets how many requests are in flight at most, each with a connection and a thread.
+         * Further requests wait in a queue. The default is 64. Lock renewals and requests that wait
+         * at a node do not count.
+         */
+        public Builder maxConnections(int count) {
+            if (count < 1) {
+                throw new IllegalArgumentException(
+                        "maxConnections is " + count + ", but must be at least 1");
+            }
+            maxConnections = count;
+            return this;
+        }
+
+        /** Sets how often a request is sent at most, where a retry is safe. The default is 5. */
         public Builder attempts(int count) {
             attempts = count;
             return this;
@@ -117,24 +147,82 @@ public final class Coterie {
             return this;
         }
 
+        /** Creates the client. It connects when it sends its first request. */
         public Coterie build() {
+            RequestDispatcher.checkUrls(urls);
+            Transport transport = new Transport(HttpClients.acquire(tls, urls), maxConnections);
             return new Coterie(
-                    new RequestDispatcher(urls, HttpClients.of(tls, urls), attempts, probes),
-                    headers,
-                    patience);
+                    new RequestDispatcher(urls, transport, attempts, probes), headers, timeout);
         }
     }
 
-    /** The same client, with a header on each request, such as {@code Coterie-W}. */
+    /** Returns a view of this client whose requests have these options. */
+    public Coterie with(Options options) {
+        Coterie view = this;
+        for (Map.Entry<String, String> header : options.headers().entrySet()) {
+            view = view.with(header.getKey(), header.getValue());
+        }
+        String millis = options.headers().get(Options.TIMEOUT_HEADER);
+        Duration needed = millis == null ? Duration.ZERO : GRACE.plusMillis(Long.parseLong(millis));
+        return needed.compareTo(timeout) > 0 ? view.withTimeout(needed) : view;
+    }
+
+    /** Returns a view of this client that adds a header to each request. */
     public Coterie with(String header, String value) {
-        Map<String, String> more = new LinkedHashMap<>(headers);
+        Map<String, String> more = copyOfHeaders();
         more.put(header, value);
         return new Coterie(nodes, more, timeout);
     }
 
-    /** The same client with another timeout for each attempt, see {@link Builder#patience}. */
+    Coterie without(List<String> names) {
+        Map<String, String> fewer = copyOfHeaders();
+        names.forEach(fewer::remove);
+        return new Coterie(nodes, fewer, timeout);
+    }
+
+    private Map<String, String> copyOfHeaders() {
+        Map<String, String> copy = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        copy.putAll(headers);
+        return copy;
+    }
+
+    /**
+     * Strong keys are always linearizable, and a node rejects the options of ordinary keys there.
+     */
+    Coterie forStrongKeys() {
+        return without(SESSION_HEADERS).without(QUORUM_HEADERS);
+    }
+
+    /** A listing has no session. A majority finds the keys that a session wrote. */
+    Coterie forListing() {
+        Map<String, String> given = copyOfHeaders();
+        if (!"session".equals(given.get("Coterie-Consistency"))
+                && !given.containsKey("Coterie-Session")) {
+            return this;
+        }
+        return without(SESSION_HEADERS)
+                .with("Coterie-R", given.getOrDefault("Coterie-R", "quorum"));
+    }
+
+    /**
+     * Returns a view of this client with another {@linkplain Builder#timeout timeout for each
+     * attempt}.
+     */
     public Coterie withTimeout(Duration time) {
         return new Coterie(nodes, headers, time);
+    }
+
+    Duration timeout() {
+        return timeout;
+    }
+
+    int attempts() {
+        return nodes.attempts();
+    }
+
+    /** Returns a view of this client whose methods wait for their result. */
+    public BlockingCoterie blocking() {
+        return new BlockingCoterie(this);
     }
 
     /**
@@ -156,36 +244,80 @@ public final class Coterie {
 
     /** A bucket's strong keys. */
     public <T> StrongBucket<T> strongBucket(String name, Codec<T> codec) {
-        return new StrongBucket<>(this, name, codec);
+        return new StrongBucket<>(forStrongKeys(), name, codec);
     }
 
-    /** Begins to put a transaction together. */
-    public Transaction transaction() {
-        return new Transaction(this);
+    /** Resets a bucket's properties to the defaults. Its keys stay. */
+    public CompletableFuture<Void> deleteProperties(String bucket) {
+        return send(Request.of("DELETE", "/v1/buckets/" + Request.escape(bucket)))
+                .thenAccept(Response::successful);
     }
 
-    /** Takes a lock, and fails with the code {@code locked} where another holds it. */
-    public CompletableFuture<Lock> lock(String name, String owner, Duration ttl) {
-        return Lock.take(this, name, owner, ttl);
-    }
-
-    /** Sends any request of the HTTP API. A problem is a response here, too. */
-    public CompletableFuture<Response> send(Request request) {
-        return send(request, false);
+    /** Begins a batch of requests for ordinary keys. */
+    public Batch batch() {
+        return new Batch(this);
     }
 
     /**
-     * The same where it may have been sent before, so that no failure says that nothing was done.
+     * Reads up to 64 strong keys at one moment, runs the function, and commits its writes if none
+     * of the keys has changed. Otherwise it pauses and starts again, for about half a minute, so
+     * the function must have no side effects. If it throws, nothing is written.
+     *
+     * <pre>{@code
+     * coterie.transact(List.of(ada, bob), tx -> {
+     *     tx.put(ada, tx.get(ada).orElse(0) - 30);
+     *     tx.put(bob, tx.get(bob).orElse(0) + 30);
+     * }).join();
+     * }</pre>
      */
-    CompletableFuture<Response> send(Request request, boolean wasSent) {
-        return nodes.send(request.withDefaults(headers), timeout, false, wasSent);
+    public CompletableFuture<Void> transact(
+            List<? extends StrongKey<?>> keys, Consumer<TransactionScope> body) {
+        List<? extends StrongKey<?>> distinct = keys.stream().distinct().toList();
+        return Backoff.retryConflicts(
+                () -> TransactionScope.attempt(forStrongKeys(), distinct, body));
+    }
+
+    /** Begins a transaction that is not retried after a conflict. See also {@link #transact}. */
+    public Transaction transaction() {
+        return new Transaction(forStrongKeys());
+    }
+
+    /** Begins a request for a lock that renews itself. */
+    public LockRequest lock(String name) {
+        return new LockRequest(this, name);
     }
 
     /**
-     * The same, done as soon as the answer begins. The rest waits at the node until it is read,
-     * which blocks.
+     * Acquires a lock that the caller renews. Fails with the code {@code locked} if another owner
+     * holds it.
+     */
+    public CompletableFuture<Lock> lock(String name, String owner, Duration ttl) {
+        return Lock.take(this, name, owner, ttl, Duration.ZERO);
+    }
+
+    /** Sends any request of the HTTP API. A problem is returned as a response, not thrown. */
+    public CompletableFuture<Response> send(Request request) {
+        return nodes.send(request.withDefaults(headers), timeout, Set.of());
+    }
+
+    CompletableFuture<Response> send(Request request, RequestDispatcher.Mode mode) {
+        return nodes.send(request.withDefaults(headers), timeout, Set.of(mode));
+    }
+
+    /**
+     * Like {@link #send}, but completes as soon as the headers arrive. The body waits at the node
+     * until it is read, which blocks.
      */
     public CompletableFuture<Response> open(Request request) {
-        return nodes.send(request.withDefaults(headers), timeout, true, false);
+        return send(request, RequestDispatcher.Mode.STREAMED);
+    }
+
+    /**
+     * Closes this client and all its views, without waiting. Requests that are in flight or queued
+     * are completed, but not retried. Later requests fail with the code {@code closed}.
+     */
+    @Override
+    public void close() {
+        nodes.close();
     }
 }

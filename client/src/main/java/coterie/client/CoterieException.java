@@ -1,5 +1,6 @@
 package coterie.client;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import org.jspecify.annotations.Nullable;
 
 /** Signals that a request failed: the cluster returned an error, or no node responded. */
@@ -29,20 +30,68 @@ public final class CoterieException extends RuntimeException {
         return new CoterieException(0, "unreachable", detail, mayHaveApplied, cause);
     }
 
+    /**
+     * @param followsDoubt whether an earlier attempt may have taken effect
+     */
+    static CoterieException of(int status, JsonNode problem, boolean isRead, boolean followsDoubt) {
+        String type = problem.path("type").asText();
+        String prefix = "urn:coterie:problem:";
+        String code = type.startsWith(prefix) ? type.substring(prefix.length()) : "http-" + status;
+        boolean didNothing =
+                problem.has("outcome")
+                        ? problem.get("outcome").asText().equals("not-applied")
+                        : status < 500
+                                || code.equals("not-ready")
+                                || code.equals("insufficient-storage");
+        // A condition is judged after the request's id, so its failure speaks for all attempts.
+        boolean mayHaveApplied = !isRead && (!didNothing || (followsDoubt && status != 412));
+        String detail =
+                problem.path("detail").asText("the response is not a Coterie problem document");
+        return new CoterieException(status, code, detail, mayHaveApplied, null);
+    }
+
+    /** The failure of a future of {@link Coterie#send}. */
+    static CoterieException of(Throwable failure) {
+        return failure.getCause() instanceof CoterieException problem
+                ? problem
+                : unreachable(failure.toString(), failure, true);
+    }
+
+    static boolean hasCode(Throwable failure, String code) {
+        return failure.getCause() instanceof CoterieException problem && problem.code.equals(code);
+    }
+
+    /** Whether the same request may succeed later or on another node. */
+    static boolean isTransient(int status) {
+        return status == 429 || (status >= 502 && status <= 504);
+    }
+
+    CoterieException notApplied() {
+        return new CoterieException(status, code, detail, false, getCause());
+    }
+
+    CoterieException withCallersStack() {
+        return new CoterieException(status, code, detail, mayHaveApplied, getCause());
+    }
+
     static boolean causedBy(@Nullable Throwable failure, Class<?> type) {
         return failure != null && (type.isInstance(failure) || causedBy(failure.getCause(), type));
     }
 
-    /** That of HTTP, or 0 where no answer came. */
+    /** The HTTP status, or 0 if no response arrived. */
     public int status() {
         return status;
     }
 
-    /** The problem's code, such as {@code precondition-failed}, or {@code unreachable}. */
+    /**
+     * The problem code, such as {@code precondition-failed}, or one of the client's own: {@code
+     * unreachable}, {@code closed} or {@code interrupted}.
+     */
     public String code() {
         return code;
     }
 
+    /** The description for people. Its wording can change. */
     public String detail() {
         return detail;
     }

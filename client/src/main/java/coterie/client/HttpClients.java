@@ -14,50 +14,64 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** Creates the JDK HTTP clients. Their threads exit once a client is no longer referenced. */
+/** Creates, shares and closes the JDK's HTTP clients. */
 final class HttpClients {
 
-    private static final Duration CONNECT_PATIENCE = Duration.ofSeconds(3);
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
 
     private HttpClients() {}
 
-    /**
-     * Holds the shared client for plain HTTP. Its empty SSL context avoids loading the system's CA
-     * certificates.
-     */
-    private static final class Plain {
-        static final HttpClient CLIENT =
-                HttpClient.newBuilder()
-                        .connectTimeout(CONNECT_PATIENCE)
-                        .version(HttpClient.Version.HTTP_1_1)
-                        .sslContext(unused())
-                        .sslParameters(new SSLParameters())
-                        .build();
+    private static @Nullable HttpClient plain;
+    private static int plainUsers;
 
-        private static SSLContext unused() {
-            try {
-                SSLContext context = SSLContext.getInstance("TLS");
-                context.init(new KeyManager[0], new TrustManager[0], null);
-                return context;
-            } catch (GeneralSecurityException e) {
-                throw new IllegalStateException("every Java has it", e);
-            }
+    /**
+     * Returns a client for these URLs, which is to be released. All that need no TLS share one, so
+     * that clients that are never closed do not pile up connections.
+     */
+    static synchronized HttpClient acquire(@Nullable SSLContext tls, List<String> urls) {
+        // HTTP/1.1, because the JDK fails requests beyond a connection's streams instead of
+        // queueing them.
+        HttpClient.Builder builder =
+                HttpClient.newBuilder()
+                        .connectTimeout(CONNECT_TIMEOUT)
+                        .version(HttpClient.Version.HTTP_1_1)
+                        .executor(Threads.HTTP);
+        if (urls.stream().anyMatch(url -> url.startsWith("https:"))) {
+            return (tls == null ? builder : builder.sslContext(tls)).build();
+        }
+        if (plain == null) {
+            plain = builder.sslContext(emptyContext()).sslParameters(new SSLParameters()).build();
+        }
+        plainUsers++;
+        return plain;
+    }
+
+    /** It spares a command the reading of the system's CA certificates. */
+    private static SSLContext emptyContext() {
+        try {
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(new KeyManager[0], new TrustManager[0], null);
+            return context;
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("every Java has it", e);
         }
     }
 
     /**
-     * HTTP/1.1, since the JDK fails requests beyond a connection's streams in the place of letting
-     * them wait.
+     * Closes the client's connections once their requests have ended, unless it has other users.
      */
-    static HttpClient of(@Nullable SSLContext tls, List<String> urls) {
-        if (urls.stream().noneMatch(url -> url.startsWith("https:"))) {
-            return Plain.CLIENT;
+    static synchronized void release(HttpClient client) {
+        if (client.equals(plain)) {
+            if (--plainUsers > 0) {
+                return;
+            }
+            plain = null;
         }
-        HttpClient.Builder builder =
-                HttpClient.newBuilder()
-                        .connectTimeout(CONNECT_PATIENCE)
-                        .version(HttpClient.Version.HTTP_1_1);
-        return (tls == null ? builder : builder.sslContext(tls)).build();
+        try {
+            HttpClient.class.getMethod("shutdown").invoke(client);
+        } catch (ReflectiveOperationException beforeJava21) {
+            // There, the connections close when the client is garbage collected.
+        }
     }
 
     /**

@@ -5,8 +5,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.net.URLDecoder;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Spliterator;
+import java.util.Spliterators;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +22,37 @@ import org.jspecify.annotations.Nullable;
  * @param next the value to pass as {@code after} for the next page, or null on the last page
  */
 public record KeyPage(List<String> keys, @Nullable String next) {
+
+    /**
+     * @param pages reads the page after a key, or the first for null
+     */
+    static Stream<String> stream(Function<@Nullable String, CompletableFuture<KeyPage>> pages) {
+        Iterator<String> keys =
+                new Iterator<>() {
+                    private Iterator<String> page = Collections.emptyIterator();
+                    private @Nullable String after;
+                    private boolean isLast;
+
+                    @Override
+                    public boolean hasNext() {
+                        while (!page.hasNext() && !isLast) {
+                            KeyPage read = BlockingCoterie.await(pages.apply(after));
+                            page = read.keys().iterator();
+                            after = read.next();
+                            isLast = after == null;
+                        }
+                        return page.hasNext();
+                    }
+
+                    @Override
+                    public String next() {
+                        var unused = hasNext();
+                        return page.next();
+                    }
+                };
+        return StreamSupport.stream(
+                Spliterators.spliteratorUnknownSize(keys, Spliterator.ORDERED), false);
+    }
 
     static CompletableFuture<KeyPage> read(
             Coterie client, String path, String prefix, @Nullable String after) {

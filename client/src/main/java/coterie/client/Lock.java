@@ -2,56 +2,201 @@ package coterie.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import coterie.client.RequestDispatcher.Mode;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 
-/** An acquired lock. It expires unless it is renewed within its time to live. */
-public final class Lock {
+/**
+ * An acquired lock. One from {@link LockRequest#acquire} renews itself until it is released; one
+ * from {@link Coterie#lock(String, String, Duration)} expires unless {@link #renew} is called in
+ * time. Any holder can be paused past its lease, so write through {@link #fenced}.
+ */
+public final class Lock implements AutoCloseable {
+
+    static final String FENCE_HEADER = "Coterie-Fence";
+
+    /** A renewal has two thirds of the lease to succeed. */
+    private static final int RENEWALS_PER_TTL = 3;
 
     private final Coterie client;
     private final String name;
     private final long token;
+    private final Duration ttl;
+    private final AtomicBoolean hasEnded = new AtomicBoolean();
 
-    private Lock(Coterie client, String name, long token) {
+    /**
+     * When the last successful request was sent. The cluster counts the lease from a later time.
+     */
+    private volatile long leasedAtNanos;
+
+    private Lock(Coterie client, String name, long token, Duration ttl, long leasedAtNanos) {
         this.client = client;
         this.name = name;
         this.token = token;
+        this.ttl = ttl;
+        this.leasedAtNanos = leasedAtNanos;
     }
 
-    static CompletableFuture<Lock> take(Coterie client, String name, String owner, Duration ttl) {
-        return send(client, "POST", name, Map.of("owner", owner, "ttl", ttl.toMillis() + "ms"))
+    /**
+     * @param wait at most what a node allows
+     */
+    static CompletableFuture<Lock> take(
+            Coterie client, String name, String owner, Duration ttl, Duration wait) {
+        long sentNanos = System.nanoTime();
+        Map<String, String> body =
+                Map.of(
+                        "owner",
+                        owner,
+                        "ttl",
+                        ttl.toMillis() + "ms",
+                        "wait",
+                        wait.toMillis() + "ms");
+        Coterie patient = client.forStrongKeys().withTimeout(client.timeout().plus(wait));
+        Request request = request("POST", name, body);
+        return (wait.isZero() ? patient.send(request) : patient.send(request, Mode.UNQUEUED))
                 .thenApply(response ->
                         new Lock(
-                                client, name, response.successful().json().path("token").asLong()));
+                                client,
+                                name,
+                                response.successful().json().path("token").asLong(),
+                                ttl,
+                                sentNanos));
     }
 
+    /** The fencing token, which is higher for each later holder. */
     public long token() {
         return token;
     }
 
-    /** A client whose requests to strong keys are refused once a later holder has touched them. */
+    /** A client whose requests to strong keys are rejected once a later holder has touched them. */
     public Coterie fenced() {
-        return client.with("Coterie-Fence", name + "=" + token);
+        return client.with(FENCE_HEADER, name + "=" + token);
     }
 
+    /**
+     * Whether the lock is neither released nor lost, and its lease has not run out by this clock.
+     */
+    public boolean isHeld() {
+        return !hasEnded.get() && !leaseLeft().isNegative();
+    }
+
+    private Duration leaseLeft() {
+        return ttl.minusNanos(System.nanoTime() - leasedAtNanos);
+    }
+
+    /** Extends the lease. Fails with the code {@code locked} or {@code lost} if it has ended. */
     public CompletableFuture<Void> renew() {
-        return send(client, "PUT", name, Map.of("token", token)).thenAccept(Response::successful);
+        return renew(client);
     }
 
+    private CompletableFuture<Void> renew(Coterie through) {
+        long sentNanos = System.nanoTime();
+        return through.forStrongKeys()
+                .send(request("PUT", name, Map.of("token", token)), Mode.UNQUEUED)
+                .thenAccept(response -> {
+                    response.successful();
+                    leasedAtNanos = sentNanos;
+                });
+    }
+
+    /**
+     * Starts the renewals. After a long wait, the lease must be confirmed before it is relied on.
+     */
+    CompletableFuture<Lock> keepRenewed(Consumer<CoterieException> onLoss) {
+        boolean isFresh = leaseLeft().compareTo(ttl.minus(interval())) > 0;
+        return (isFresh ? CompletableFuture.<Void>completedFuture(null) : renew())
+                .thenApply(confirmed -> {
+                    renewAfter(leaseLeft().minus(ttl).plus(interval()), onLoss);
+                    watchLease(onLoss);
+                    return this;
+                });
+    }
+
+    private Duration interval() {
+        return ttl.dividedBy(RENEWALS_PER_TTL);
+    }
+
+    /** An attempt is short, so that a frozen node leaves time to try another one. */
+    private void renewAfter(Duration pause, Consumer<CoterieException> onLoss) {
+        var unused =
+                Threads.after(
+                        pause,
+                        () -> {
+                            if (hasEnded.get()) {
+                                return;
+                            }
+                            var unusedRenewal =
+                                    renew(client.withTimeout(interval()))
+                                            .whenComplete((renewed, failure) -> {
+                                                if (failure == null) {
+                                                    renewAfter(
+                                                            leaseLeft().minus(ttl).plus(interval()),
+                                                            onLoss);
+                                                } else if (failure.getCause()
+                                                                instanceof CoterieException problem
+                                                        && problem.status() == 409) {
+                                                    lost(problem, onLoss);
+                                                } else {
+                                                    renewAfter(Backoff.afterFailure(1), onLoss);
+                                                }
+                                            });
+                        });
+    }
+
+    private void watchLease(Consumer<CoterieException> onLoss) {
+        Duration left = leaseLeft();
+        if (left.isNegative()) {
+            lost(
+                    new CoterieException(
+                            0,
+                            "lost",
+                            "the lock '" + name + "' was not renewed within its ttl",
+                            false,
+                            null),
+                    onLoss);
+        } else if (!hasEnded.get()) {
+            var unused = Threads.after(left.plusMillis(1), () -> watchLease(onLoss));
+        }
+    }
+
+    /** The callback has a thread of its own, so that busy callback threads cannot delay it. */
+    private void lost(CoterieException cause, Consumer<CoterieException> onLoss) {
+        if (hasEnded.compareAndSet(false, true)) {
+            Threads.named("coterie-lock-lost").newThread(() -> onLoss.accept(cause)).start();
+        }
+    }
+
+    /** Ends the renewals and frees the lock. It has no effect on a later holder. */
     public CompletableFuture<Void> release() {
-        return client.send(
-                        Request.of(
-                                "DELETE", "/v1/locks/" + Request.escape(name) + "?token=" + token))
+        hasEnded.set(true);
+        return client.forStrongKeys()
+                .send(Request.of("DELETE", path(name) + "?token=" + token), Mode.UNQUEUED)
                 .thenAccept(Response::successful);
     }
 
-    private static CompletableFuture<Response> send(
-            Coterie client, String method, String name, Map<String, ?> body) {
-        return client.send(
-                Request.of(method, "/v1/locks/" + Request.escape(name))
-                        .withBody(
-                                "application/json",
-                                DocumentCodec.JSON.valueToTree(body).toString().getBytes(UTF_8)));
+    /**
+     * Releases the lock and waits for that, unless it is already released or lost.
+     *
+     * @throws CoterieException if the release fails; the lock then expires by itself
+     */
+    @Override
+    public void close() {
+        if (!hasEnded.get()) {
+            BlockingCoterie.await(release());
+        }
+    }
+
+    private static String path(String name) {
+        return "/v1/locks/" + Request.escape(name);
+    }
+
+    private static Request request(String method, String name, Map<String, ?> body) {
+        return Request.of(method, path(name))
+                .withBody(
+                        "application/json",
+                        DocumentCodec.JSON.valueToTree(body).toString().getBytes(UTF_8));
     }
 }

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("ArrayRecordComponent") // compared by nobody
 public record Request(String method, String target, Map<String, String> headers, byte[] body) {
 
+    /** Returns a request without headers or a body. */
     public static Request of(String method, String target) {
         return new Request(method, target, Map.of(), new byte[0]);
     }
@@ -24,6 +25,7 @@ public record Request(String method, String target, Map<String, String> headers,
         return value == null ? this : withDefaults(Map.of(header, value));
     }
 
+    /** Returns this request with a body. */
     public Request withBody(String contentType, byte[] bytes) {
         return new Request(method, target, headers, bytes).with("Content-Type", contentType);
     }
@@ -39,19 +41,24 @@ public record Request(String method, String target, Map<String, String> headers,
         return method.equals("GET") || method.equals("HEAD") || target.equals("/v1/snapshot");
     }
 
-    /** Whether it takes effect once, however often it is sent. */
+    /** Whether sending it again does no harm. */
     boolean isRepeatable() {
         return isRead()
+                || (method.equals("DELETE") && target.matches("/v1/(kv|strong)/[^/?]+\\?.*"))
                 || target.startsWith("/v1/transactions/")
                 || (target.startsWith("/v1/strong/") && headers.containsKey("Coterie-Request-Id"));
     }
 
     /** A name or key as a part of a target. */
     static String escape(String text) {
+        requireEncodable(text);
+        return URLEncoder.encode(text, UTF_8).replace("+", "%20").replace(".", "%2E");
+    }
+
+    static void requireEncodable(String text) {
         if (!UTF_8.newEncoder().canEncode(text)) {
             throw new IllegalArgumentException("'" + text + "' has an unpaired surrogate");
         }
-        return URLEncoder.encode(text, UTF_8).replace("+", "%20").replace(".", "%2E");
     }
 
     /** Without the headers, one of which may be the token. */

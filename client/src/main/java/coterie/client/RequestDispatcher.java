@@ -4,38 +4,51 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;
+import java.net.URI;
 import java.net.UnknownHostException;
-import java.net.http.HttpClient;
 import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodySubscribers;
 import java.security.cert.CertificateException;
 import java.time.Duration;
-import java.time.Instant;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Function;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLHandshakeException;
+import org.jspecify.annotations.Nullable;
 
-/** Sends requests to the nodes in round-robin order, and retries them when that is safe. */
+/** Sends requests to the nodes in rotation, and retries them where that is safe. */
 final class RequestDispatcher {
 
-    /** How long a node that did not answer is passed over. */
-    private static final Duration SHUNNED = Duration.ofSeconds(5);
+    /** How a request differs from the usual one. */
+    enum Mode {
+        /** Its response is returned as soon as the headers arrive. */
+        STREAMED,
+        /** It may have been sent before, so no failure means that nothing was done. */
+        SENT_BEFORE,
+        /** It changes nothing, although its method says otherwise. */
+        READ_ONLY,
+        /** It has a connection of its own, because it waits at the node or is urgent. */
+        UNQUEUED
+    }
+
+    /** How long a node that did not respond is skipped. */
+    private static final Duration SKIPPED = Duration.ofSeconds(5);
 
     /** Half of the time for which the cluster remembers a request's id. */
     private static final Duration LONGEST_RETRY = Duration.ofMinutes(5);
+
+    /** A request fails rather than wait longer for a {@code Retry-After}. */
+    private static final Duration LONGEST_RETRY_AFTER = Duration.ofMinutes(1);
 
     /** A long body gets a millisecond more for so many bytes. */
     private static final int BYTES_PER_MILLI = 64;
@@ -46,169 +59,232 @@ final class RequestDispatcher {
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(3);
     private static final Request PROBE = Request.of("GET", "/health/live");
 
-    private final List<String> urls;
-    private final HttpClient http;
+    /** What is known of one node. */
+    private static final class Node {
+        private final String url;
+        private final AtomicInteger inFlight = new AtomicInteger();
+        private volatile long skippedUntilNanos = System.nanoTime();
+        private volatile long trustedUntilNanos = System.nanoTime();
+
+        Node(String url) {
+            this.url = url.replaceFirst("/$", "");
+        }
+    }
+
+    private final List<Node> nodes;
+    private final Transport transport;
     private final int attempts;
     private final boolean probes;
     private final AtomicInteger turn = new AtomicInteger();
-    private final Map<String, Long> silentSinceNanos = new ConcurrentHashMap<>();
-    private final Map<String, Long> respondedAtNanos = new ConcurrentHashMap<>();
 
-    RequestDispatcher(List<String> urls, HttpClient http, int attempts, boolean probes) {
+    RequestDispatcher(List<String> urls, Transport transport, int attempts, boolean probes) {
+        checkUrls(urls);
+        this.nodes = urls.stream().map(Node::new).toList();
+        this.transport = transport;
+        this.probes = probes;
+        this.attempts = attempts;
+    }
+
+    static void checkUrls(List<String> urls) {
         if (urls.isEmpty()
                 || !urls.stream().allMatch(url -> url.matches("https?://[^/?#\\s]+[^?#\\s]*"))) {
             throw new IllegalArgumentException(
                     urls + " must be one or more URLs of the form http://HOST:PORT");
         }
-        this.urls = urls.stream().map(url -> url.replaceFirst("/$", "")).toList();
-        this.http = http;
-        this.probes = probes;
-        this.attempts = attempts;
     }
 
     RequestDispatcher at(String... addresses) {
-        String scheme = urls.get(0).replaceFirst("://.*", "://");
+        String scheme = nodes.get(0).url.replaceFirst("://.*", "://");
         return new RequestDispatcher(
-                Stream.of(addresses).map(scheme::concat).toList(), http, attempts, probes);
+                Stream.of(addresses).map(scheme::concat).toList(), transport, attempts, probes);
     }
 
-    CompletableFuture<Response> send(
-            Request request, Duration timeout, boolean streams, boolean wasSent) {
-        return new Call(request, timeout, streams, wasSent).attempt();
+    int attempts() {
+        return attempts;
+    }
+
+    void close() {
+        transport.close();
     }
 
     /**
-     * Done after a random pause that grows with the attempts, so that clients do not come back
-     * together.
+     * @throws IllegalArgumentException if HTTP cannot carry the request's target or a header
      */
-    static CompletableFuture<Void> pause(int attempt) {
-        long most = 25L << Math.min(attempt, 6);
-        return CompletableFuture.runAsync(
-                () -> {},
-                CompletableFuture.delayedExecutor(
-                        ThreadLocalRandom.current().nextLong(most / 2, most),
-                        TimeUnit.MILLISECONDS));
+    CompletableFuture<Response> send(Request request, Duration timeout, Set<Mode> modes) {
+        Call call = new Call(request, timeout, modes);
+        call.enqueue();
+        return call.result;
     }
 
-    /** One request, across all its attempts. */
+    private static HttpRequest.Builder message(Request request) {
+        byte[] body = request.body();
+        HttpRequest.Builder builder =
+                HttpRequest.newBuilder(URI.create("http://node" + request.target()));
+        // The publisher of arrays would copy all of a long body at once.
+        builder.method(
+                request.method(),
+                body.length == 0
+                        ? BodyPublishers.noBody()
+                        : BodyPublishers.fromPublisher(
+                                BodyPublishers.ofInputStream(() -> new ByteArrayInputStream(body)),
+                                body.length));
+        request.headers().forEach(builder::header);
+        return builder;
+    }
+
+    private static boolean isFuture(long nanos) {
+        return nanos - System.nanoTime() > 0;
+    }
+
+    /** One request through all its attempts. One thread at a time uses it. */
     private final class Call {
 
         private final Request request;
+        private final HttpRequest.Builder message;
         private final Duration timeout;
-        private final boolean streams;
-        private final Instant lastRetry = Instant.now().plus(LONGEST_RETRY);
+        private final Set<Mode> modes;
+        private final boolean isRead;
+        private final CompletableFuture<Response> result = new CompletableFuture<>();
+        private final long lastRetryNanos = System.nanoTime() + LONGEST_RETRY.toNanos();
         private final Map<String, String> failures = new LinkedHashMap<>();
-        private int node = turn.getAndIncrement();
+        private final Map<Node, Long> retryAfterNanos = new HashMap<>();
+        private int next = turn.getAndIncrement();
         private int made;
         private boolean isInDoubt;
 
-        Call(Request request, Duration timeout, boolean streams, boolean wasSent) {
-            this.isInDoubt = wasSent;
+        Call(Request request, Duration timeout, Set<Mode> modes) {
             this.request = request;
+            this.message = message(request);
             this.timeout = timeout;
-            this.streams = streams;
+            this.modes = modes;
+            this.isRead = request.isRead() || modes.contains(Mode.READ_ONLY);
+            this.isInDoubt = modes.contains(Mode.SENT_BEFORE);
         }
 
-        @SuppressWarnings("FutureReturnValueIgnored") // the inner future is unwrapped at once
-        CompletableFuture<Response> attempt() {
-            made++;
-            String url = nextUrl();
-            if (!needsProbe(url)) {
-                return sendTo(url);
+        void enqueue() {
+            try {
+                transport.execute(this::attempt, !modes.contains(Mode.UNQUEUED));
+            } catch (RejectedExecutionException e) {
+                fail(
+                        transport.isClosed()
+                                ? new CoterieException(
+                                        0, "closed", "the client is closed", isInDoubt, e)
+                                : new CoterieException(
+                                        0,
+                                        "overloaded",
+                                        Transport.MAX_QUEUED
+                                                + " requests already wait for a connection",
+                                        isInDoubt,
+                                        e));
             }
-            Duration limit = timeout.compareTo(PROBE_TIMEOUT) < 0 ? timeout : PROBE_TIMEOUT;
-            return exchange(url, PROBE, limit, false)
-                    .handle((answer, failure) ->
-                            failure == null ? sendTo(url) : failed(url, failure, true))
-                    .thenCompose(Function.identity());
         }
 
-        /** A write that a frozen node has received cannot be sent to the next node. */
-        private boolean needsProbe(String url) {
-            Long responded = respondedAtNanos.get(url);
-            return probes
-                    && made < Math.min(attempts, urls.size())
-                    && !request.isRepeatable()
-                    && (responded == null || System.nanoTime() - responded > TRUSTED.toNanos());
+        private void attempt() {
+            Node node = nextNode();
+            long waitNanos =
+                    retryAfterNanos.getOrDefault(node, System.nanoTime()) - System.nanoTime();
+            if (waitNanos > 0) {
+                next--;
+                retryIn(Duration.ofNanos(waitNanos).plusMillis(1));
+                return;
+            }
+            node.inFlight.incrementAndGet();
+            try {
+                sendTo(node);
+            } catch (RuntimeException | Error e) {
+                fail(e);
+            } finally {
+                node.inFlight.decrementAndGet();
+            }
         }
 
-        @SuppressWarnings("FutureReturnValueIgnored") // the inner future is unwrapped at once
-        private CompletableFuture<Response> sendTo(String url) {
-            return exchange(url, request, timeout, streams)
-                    .handle((answer, failure) ->
-                            failure == null ? answered(answer) : failed(url, failure, false))
-                    .thenCompose(Function.identity());
-        }
-
-        private String nextUrl() {
+        /** A frozen node must not occupy more than its share of the connections. */
+        private Node nextNode() {
+            int share = (transport.maxConnections() + nodes.size() - 1) / nodes.size();
             for (int passed = 0; true; passed++) {
-                String url = urls.get(Math.floorMod(node++, urls.size()));
-                Long since = silentSinceNanos.get(url);
-                if (since == null
-                        || System.nanoTime() - since > SHUNNED.toNanos()
-                        || passed == urls.size()) {
-                    return url;
+                Node node = nodes.get(Math.floorMod(next++, nodes.size()));
+                boolean hasRoom = passed >= nodes.size() || node.inFlight.get() < share;
+                if ((hasRoom && !isFuture(node.skippedUntilNanos)) || passed == 2 * nodes.size()) {
+                    return node;
                 }
             }
         }
 
-        private CompletableFuture<HttpResponse<InputStream>> exchange(
-                String url, Request message, Duration limit, boolean isStreamed) {
-            byte[] body = message.body();
-            HttpRequest.Builder builder;
+        private void sendTo(Node node) {
+            made++;
+            boolean isProbing = needsProbe(node);
             try {
-                builder = HttpRequest.newBuilder(HttpClients.uri(url, message.target()));
-            } catch (IOException e) {
-                return CompletableFuture.failedFuture(e);
+                if (isProbing) {
+                    Duration limit = timeout.compareTo(PROBE_TIMEOUT) < 0 ? timeout : PROBE_TIMEOUT;
+                    exchange(node, message(PROBE), PROBE.target(), limit, false);
+                    isProbing = false;
+                }
+                Duration limit = timeout.plusMillis(request.body().length / BYTES_PER_MILLI);
+                responded(
+                        node,
+                        exchange(
+                                node,
+                                message,
+                                request.target(),
+                                limit,
+                                modes.contains(Mode.STREAMED)));
+            } catch (IOException | TimeoutException e) {
+                failed(node, e, isProbing);
             }
-            // The publisher of arrays would copy all of a long body at once.
-            builder.method(
-                    message.method(),
-                    body.length == 0
-                            ? BodyPublishers.noBody()
-                            : BodyPublishers.fromPublisher(
-                                    BodyPublishers.ofInputStream(
-                                            () -> new ByteArrayInputStream(body)),
-                                    body.length));
-            message.headers().forEach(builder::header);
-            CompletableFuture<HttpResponse<InputStream>> sent =
-                    http.sendAsync(
-                            builder.build(),
-                            head ->
-                                    isStreamed && head.statusCode() < 400
-                                            ? BodySubscribers.ofInputStream()
-                                            : BodySubscribers.mapping(
-                                                    BodySubscribers.ofByteArray(),
-                                                    ByteArrayInputStream::new));
-            // The JDK's own time-out ends with the answer's head.
-            return sent.copy()
-                    .orTimeout(
-                            limit.toMillis() + body.length / BYTES_PER_MILLI, TimeUnit.MILLISECONDS)
-                    .whenComplete((answer, failure) -> {
-                        if (failure != null) {
-                            sent.cancel(true);
-                        } else {
-                            respondedAtNanos.put(url, System.nanoTime());
-                        }
-                    });
         }
 
-        private CompletableFuture<Response> answered(HttpResponse<InputStream> answer) {
-            Response response = new Response(answer, timeout, request.isRead(), isInDoubt);
-            boolean mayPass =
-                    response.status() == 429
-                            || (response.status() >= 502 && response.status() <= 504);
-            return mayPass && mayRetry(response.problem())
-                    ? retry()
-                    : CompletableFuture.completedFuture(response);
+        /** A write that a frozen node has received cannot be sent to the next node. */
+        private boolean needsProbe(Node node) {
+            return probes
+                    && made < Math.min(attempts, nodes.size())
+                    && !isRepeatable()
+                    && !isFuture(node.trustedUntilNanos);
         }
 
-        private CompletableFuture<Response> failed(
-                String url, Throwable failure, boolean wasProbe) {
-            Throwable cause =
-                    failure instanceof CompletionException
-                            ? Objects.requireNonNullElse(failure.getCause(), failure)
-                            : failure;
+        private boolean isRepeatable() {
+            return isRead || request.isRepeatable();
+        }
+
+        private HttpResponse<InputStream> exchange(
+                Node node,
+                HttpRequest.Builder builder,
+                String target,
+                Duration limit,
+                boolean isStreamed)
+                throws IOException, TimeoutException {
+            HttpResponse<InputStream> response =
+                    transport.exchange(
+                            builder.uri(HttpClients.uri(node.url, target)).build(),
+                            limit,
+                            isStreamed);
+            node.trustedUntilNanos = System.nanoTime() + TRUSTED.toNanos();
+            return response;
+        }
+
+        private void responded(Node node, HttpResponse<InputStream> received) {
+            Response response = new Response(received, timeout, isRead, isInDoubt);
+            Duration wait = retryAfter(response.header("Retry-After"));
+            if (CoterieException.isTransient(response.status())
+                    && mayRetry(response.problem())
+                    && wait.compareTo(LONGEST_RETRY_AFTER) <= 0) {
+                // It concerns this node, so another one may be tried sooner.
+                Duration pause = Backoff.afterFailure(made);
+                if (!wait.isZero()) {
+                    retryAfterNanos.put(node, System.nanoTime() + wait.plus(pause).toNanos());
+                }
+                retryIn(pause);
+            } else {
+                Threads.CALLBACKS.execute(() -> result.complete(response));
+            }
+        }
+
+        private Duration retryAfter(@Nullable String seconds) {
+            return seconds != null && seconds.matches("[0-9]{1,9}")
+                    ? Duration.ofSeconds(Long.parseLong(seconds))
+                    : Duration.ZERO;
+        }
+
+        private void failed(Node node, Exception cause, boolean wasProbe) {
             boolean wasNotSent =
                     wasProbe
                             || cause instanceof ConnectException
@@ -217,25 +293,33 @@ final class RequestDispatcher {
                             || (cause instanceof SSLHandshakeException
                                     && CoterieException.causedBy(
                                             cause, CertificateException.class));
-            silentSinceNanos.put(url, System.nanoTime());
-            failures.put(url, url + ": " + FailureText.of(url, cause));
+            node.skippedUntilNanos = System.nanoTime() + SKIPPED.toNanos();
+            failures.put(node.url, node.url + ": " + FailureText.of(node.url, cause));
             CoterieException silence =
                     CoterieException.unreachable(
                             String.join("; ", failures.values()),
                             cause,
-                            isInDoubt || !(wasNotSent || request.isRead()));
-            return mayRetry(silence) ? retry() : CompletableFuture.failedFuture(silence);
+                            isInDoubt || !(wasNotSent || isRead));
+            if (mayRetry(silence)) {
+                retryIn(Backoff.afterFailure(made));
+            } else {
+                fail(silence);
+            }
         }
 
         private boolean mayRetry(CoterieException failure) {
             isInDoubt = failure.mayHaveApplied();
-            return made < attempts
-                    && (!isInDoubt || request.isRepeatable())
-                    && Instant.now().isBefore(lastRetry);
+            return made < attempts && (!isInDoubt || isRepeatable()) && isFuture(lastRetryNanos);
         }
 
-        private CompletableFuture<Response> retry() {
-            return pause(made).thenCompose(paused -> attempt());
+        private void retryIn(Duration pause) {
+            var unused = Threads.after(pause, this::enqueue);
+        }
+
+        /** Wrapped, so that every stage of the future sees the same kind of failure. */
+        private void fail(Throwable failure) {
+            Threads.CALLBACKS.execute(
+                    () -> result.completeExceptionally(new CompletionException(failure)));
         }
     }
 }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class Response {
 
     private final HttpResponse<InputStream> answer;
-    private final Duration patience;
+    private final Duration timeout;
     private final boolean isToRead;
     private final boolean followsDoubt;
     private byte @Nullable [] body;
@@ -30,24 +30,26 @@ public final class Response {
      */
     Response(
             HttpResponse<InputStream> answer,
-            Duration patience,
+            Duration timeout,
             boolean isToRead,
             boolean followsDoubt) {
         this.answer = answer;
-        this.patience = patience;
+        this.timeout = timeout;
         this.isToRead = isToRead;
         this.followsDoubt = followsDoubt;
     }
 
+    /** The HTTP status. */
     public int status() {
         return answer.statusCode();
     }
 
+    /** The first value of a header, or null. */
     public @Nullable String header(String name) {
         return answer.headers().firstValue(name).orElse(null);
     }
 
-    /** Where its length is known, a long body takes no more memory than that. */
+    /** The whole body. For a response of {@link Coterie#open}, this blocks until it has arrived. */
     public byte[] body() {
         if (body != null) {
             return body;
@@ -78,7 +80,7 @@ public final class Response {
     }
 
     /**
-     * The body as it comes, in the place of {@link #body}. It fails where the node falls silent.
+     * The body as it arrives, instead of {@link #body}. A read fails after the client's timeout.
      */
     public InputStream stream() {
         InputStream raw = answer.body();
@@ -90,7 +92,7 @@ public final class Response {
                         CompletableFuture<Boolean> read = new CompletableFuture<>();
                         var unused =
                                 read.completeOnTimeout(
-                                                false, patience.toMillis(), TimeUnit.MILLISECONDS)
+                                                false, timeout.toMillis(), TimeUnit.MILLISECONDS)
                                         .thenAccept(isInTime -> {
                                             if (!isInTime) {
                                                 hasStalled = true;
@@ -116,7 +118,7 @@ public final class Response {
         }
     }
 
-    /** The body as JSON; a missing node where it is none. */
+    /** The body as JSON, or a missing node if it is not JSON. */
     public JsonNode json() {
         try {
             return DocumentCodec.JSON.readTree(body());
@@ -144,24 +146,6 @@ public final class Response {
     }
 
     CoterieException problem() {
-        JsonNode document = json();
-        String type = document.path("type").asText();
-        String prefix = "urn:coterie:problem:";
-        String code =
-                type.startsWith(prefix) ? type.substring(prefix.length()) : "http-" + status();
-        boolean didNothing =
-                document.has("outcome")
-                        ? document.get("outcome").asText().equals("not-applied")
-                        : status() < 500
-                                || code.equals("not-ready")
-                                || code.equals("insufficient-storage");
-        // A condition is judged after the request's id, so its failure speaks for all sendings.
-        boolean isOpen = !isToRead && (!didNothing || (followsDoubt && status() != 412));
-        return new CoterieException(
-                status(),
-                code,
-                document.path("detail").asText("the response is not a Coterie problem document"),
-                isOpen,
-                null);
+        return CoterieException.of(status(), json(), isToRead, followsDoubt);
     }
 }

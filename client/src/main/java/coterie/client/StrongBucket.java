@@ -10,6 +10,8 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,19 +20,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StrongBucket<T> {
 
-    /** How often {@link #update} loses to other writers before it fails. */
-    private static final int MOST_CONFLICTS = 32;
-
     private final Coterie client;
     private final String name;
+    private final String path;
     private final Codec<T> codec;
 
     StrongBucket(Coterie client, String name, Codec<T> codec) {
         this.client = client;
         this.name = name;
+        this.path = "/v1/strong/" + Request.escape(name);
         this.codec = codec;
     }
 
+    /** Reads a key. */
     public CompletableFuture<Versioned<T>> get(String key) {
         return client.send(request("GET", key))
                 .thenApply(response ->
@@ -44,28 +46,42 @@ public final class StrongBucket<T> {
 
     /** Reads the keys at one moment; the list is in their order. */
     public CompletableFuture<List<Versioned<T>>> snapshot(String... keys) {
+        return snapshot(client, Stream.of(keys).map(this::key).toList())
+                .thenApply(all ->
+                        all.stream()
+                                .map(one ->
+                                        new Versioned<>(
+                                                one.key(),
+                                                one.value().map(codec::decode),
+                                                one.version()))
+                                .collect(Collectors.toCollection(ArrayList::new)));
+    }
+
+    static CompletableFuture<List<Versioned<byte[]>>> snapshot(
+            Coterie client, List<? extends StrongKey<?>> keys) {
         ObjectNode document = DocumentCodec.JSON.createObjectNode();
-        for (String key : keys) {
-            document.withArray("keys").add(entry(key));
-        }
+        keys.forEach(key -> document.withArray("keys").add(key.entry()));
         return client.send(
                         Request.of("POST", "/v1/snapshot")
                                 .withBody("application/json", document.toString().getBytes(UTF_8)))
                 .thenApply(response -> {
-                    List<Versioned<T>> all = new ArrayList<>();
+                    List<Versioned<byte[]>> all = new ArrayList<>();
                     for (Versioned<byte[]> one :
                             DocumentCodec.entries(response.successful().body())) {
                         all.add(
                                 new Versioned<>(
-                                        keys[all.size()],
-                                        one.value().map(codec::decode),
-                                        one.version()));
+                                        keys.get(all.size()).key(), one.value(), one.version()));
                     }
                     return all;
                 });
     }
 
-    /** Writes whatever is there. */
+    /** Names a key of this bucket for {@link Coterie#transact}. */
+    public StrongKey<T> key(String key) {
+        return new StrongKey<>(this, key);
+    }
+
+    /** Writes a value unconditionally. */
     public CompletableFuture<Versioned<T>> put(String key, T value) {
         return write(request("PUT", key), key, value);
     }
@@ -77,6 +93,7 @@ public final class StrongBucket<T> {
         return write(ifUnchanged("PUT", seen), seen.key(), value);
     }
 
+    /** Deletes a key unconditionally. */
     public CompletableFuture<Versioned<T>> delete(String key) {
         return write(request("DELETE", key), key, null);
     }
@@ -86,25 +103,45 @@ public final class StrongBucket<T> {
         return write(ifUnchanged("DELETE", seen), seen.key(), null);
     }
 
-    /** Changes the value atomically. The function runs again whenever another writer came first. */
+    /**
+     * Changes the value atomically. If another writer comes first, it pauses and runs the function
+     * again, for about half a minute.
+     */
     public CompletableFuture<Versioned<T>> update(String key, Function<Optional<T>, T> change) {
-        return update(key, change, 0);
+        return Backoff.retryConflicts(
+                () -> get(key).thenCompose(read -> put(read, change.apply(read.value()))));
     }
 
-    private CompletableFuture<Versioned<T>> update(
-            String key, Function<Optional<T>, T> change, int conflicts) {
-        return get(key).thenCompose(read -> put(read, change.apply(read.value())))
-                .exceptionallyCompose(failure ->
-                        conflicts < MOST_CONFLICTS
-                                        && failure.getCause() instanceof CoterieException problem
-                                        && problem.code().equals("precondition-failed")
-                                ? RequestDispatcher.pause(conflicts / 4)
-                                        .thenCompose(paused -> update(key, change, conflicts + 1))
-                                : CompletableFuture.failedFuture(failure));
-    }
-
+    /**
+     * Lists a page of the keys with this prefix, after the {@link KeyPage#next} of the previous
+     * page, or from the start if that is null.
+     */
     public CompletableFuture<KeyPage> keys(String prefix, @Nullable String after) {
-        return KeyPage.read(client, "/v1/strong/" + Request.escape(name), prefix, after);
+        return KeyPage.read(client, path, prefix, after);
+    }
+
+    /**
+     * Deletes the keys with this prefix, which must not be empty. This is not atomic: a key that is
+     * written meanwhile may survive, and after a failure the call can be repeated.
+     *
+     * @return the number of deleted keys, without those of attempts that failed
+     */
+    public CompletableFuture<Long> deleteByPrefix(String prefix) {
+        return PrefixDelete.byPrefix(client, path, prefix);
+    }
+
+    /** Like {@link #deleteByPrefix}, for every key. */
+    public CompletableFuture<Long> deleteAll() {
+        return PrefixDelete.all(client, path);
+    }
+
+    /** Returns a view of this bucket whose methods wait for their result. */
+    public BlockingStrongBucket<T> blocking() {
+        return new BlockingStrongBucket<>(this);
+    }
+
+    String name() {
+        return name;
     }
 
     private Request ifUnchanged(String method, Versioned<T> seen) {
@@ -132,7 +169,7 @@ public final class StrongBucket<T> {
     }
 
     private Request request(String method, String key) {
-        return Request.of(method, "/v1/strong/" + Request.escape(name) + "/" + Request.escape(key));
+        return Request.of(method, path + "/" + Request.escape(key));
     }
 
     ObjectNode entry(String key) {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A set of changes to strong keys that commit atomically, provided that no key has changed since it
@@ -21,24 +22,36 @@ public final class Transaction {
         this.client = client;
     }
 
+    /** Adds a write of a key that must still be as it was seen. */
     public <T> Transaction put(StrongBucket<T> bucket, Versioned<T> seen, T value) {
-        byte[] bytes = bucket.codec().encode(value);
-        entry(bucket, seen).put("contentType", bucket.codec().contentType()).put("base64", bytes);
-        return this;
+        return write(bucket, seen, bucket.codec().encode(value));
     }
 
+    /** Adds a delete of a key that must still be as it was seen. */
     public <T> Transaction delete(StrongBucket<T> bucket, Versioned<T> seen) {
-        entry(bucket, seen).put("delete", true);
+        return write(bucket, seen, null);
+    }
+
+    /**
+     * @param value null to delete the key
+     */
+    Transaction write(StrongBucket<?> bucket, Versioned<?> seen, byte @Nullable [] value) {
+        ObjectNode entry = entry(bucket, seen);
+        if (value == null) {
+            entry.put("delete", true);
+        } else {
+            entry.put("contentType", bucket.codec().contentType()).put("base64", value);
+        }
         return this;
     }
 
-    /** Names a key on which the decision rests, and which stays as it is. */
+    /** Adds a key that is not written, but must still be as it was seen. */
     public <T> Transaction check(StrongBucket<T> bucket, Versioned<T> seen) {
         entry(bucket, seen);
         return this;
     }
 
-    private ObjectNode entry(StrongBucket<?> bucket, Versioned<?> seen) {
+    ObjectNode entry(StrongBucket<?> bucket, Versioned<?> seen) {
         ObjectNode entry = bucket.entry(seen.key());
         document.withArray("keys").add(entry);
         return seen.version() == null
@@ -51,10 +64,12 @@ public final class Transaction {
      * same outcome.
      */
     public CompletableFuture<String> commit() {
-        return client.send(
-                        Request.of("PUT", "/v1/transactions/" + id)
-                                .withBody("application/json", document.toString().getBytes(UTF_8)),
-                        commits++ > 0)
+        Request request =
+                Request.of("PUT", "/v1/transactions/" + id)
+                        .withBody("application/json", document.toString().getBytes(UTF_8));
+        return (commits++ > 0
+                        ? client.send(request, RequestDispatcher.Mode.SENT_BEFORE)
+                        : client.send(request))
                 .thenApply(response -> response.successful().json().path("version").asText());
     }
 }

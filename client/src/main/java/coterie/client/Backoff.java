@@ -1,0 +1,41 @@
+package coterie.client;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Supplier;
+
+/** The pauses between attempts. They are random, so that clients do not retry together. */
+final class Backoff {
+
+    /** With the pauses below, a key must be contended for about half a minute. */
+    private static final int MAX_CONFLICTS = 64;
+
+    private Backoff() {}
+
+    /** The pause after a failed attempt, counted from 1. */
+    static Duration afterFailure(int attempt) {
+        long most = 25L << Math.min(attempt, 6);
+        return Duration.ofMillis(ThreadLocalRandom.current().nextLong(most / 2, most));
+    }
+
+    /** Repeats a read-modify-write while other writers change its keys first. */
+    static <T> CompletableFuture<T> retryConflicts(Supplier<CompletableFuture<T>> attempt) {
+        return retryConflicts(attempt, 0);
+    }
+
+    private static <T> CompletableFuture<T> retryConflicts(
+            Supplier<CompletableFuture<T>> attempt, int conflicts) {
+        return attempt.get()
+                .exceptionallyCompose(failure -> {
+                    if (conflicts == MAX_CONFLICTS
+                            || !CoterieException.hasCode(failure, "precondition-failed")) {
+                        return CompletableFuture.failedFuture(failure);
+                    }
+                    long millis =
+                            ThreadLocalRandom.current().nextLong(8L << Math.min(conflicts, 7));
+                    return Threads.pause(Duration.ofMillis(millis))
+                            .thenCompose(paused -> retryConflicts(attempt, conflicts + 1));
+                });
+    }
+}

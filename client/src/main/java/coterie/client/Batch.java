@@ -1,0 +1,164 @@
+package coterie.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Many requests for ordinary keys, sent together. A batch is not atomic: each request has its own
+ * result. Requests for the same key run in order. Not thread-safe.
+ *
+ * <pre>{@code
+ * List<Batch.Result> results = coterie.batch().add(notes, "a", "text").get(notes, "b").send().join();
+ * Optional<String> b = results.get(1).get(notes).value();
+ * }</pre>
+ */
+public final class Batch {
+
+    /**
+     * One request.
+     *
+     * @param value what a put stores, or null
+     * @param line null if there is nothing to send
+     */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    record Item(
+            Bucket<?> bucket,
+            String key,
+            boolean isRead,
+            byte @Nullable [] value,
+            byte @Nullable [] line) {}
+
+    private final Coterie client;
+    private final List<Item> items = new ArrayList<>();
+
+    Batch(Coterie client) {
+        this.client = client;
+    }
+
+    /** Adds a {@linkplain Bucket#get read}. */
+    public Batch get(Bucket<?> bucket, String key) {
+        return append("get", bucket, key, null, null);
+    }
+
+    /** Adds a {@linkplain Bucket#put write that replaces what was seen}. */
+    public <T> Batch put(Bucket<T> bucket, Versioned<T> seen, T value) {
+        return append("put", bucket, seen.key(), seen.version(), bucket.codec().encode(value));
+    }
+
+    /** Adds a {@linkplain Bucket#add write that replaces nothing}. */
+    public <T> Batch add(Bucket<T> bucket, String key, T value) {
+        return append("put", bucket, key, null, bucket.codec().encode(value));
+    }
+
+    /** Adds a {@linkplain Bucket#delete delete of what was seen}. */
+    public <T> Batch delete(Bucket<T> bucket, Versioned<T> seen) {
+        if (seen.version() == null) {
+            // Without a context it would delete what has been written since.
+            items.add(new Item(bucket, seen.key(), false, null, null));
+            return this;
+        }
+        return append("delete", bucket, seen.key(), seen.version(), null);
+    }
+
+    private Batch append(
+            String op,
+            Bucket<?> bucket,
+            String key,
+            @Nullable String context,
+            byte @Nullable [] value) {
+        Request.requireEncodable(key);
+        ObjectNode entry =
+                DocumentCodec.JSON
+                        .createObjectNode()
+                        .put("op", op)
+                        .put("bucket", bucket.name())
+                        .put("key", DocumentCodec.key(key));
+        if (context != null) {
+            entry.put("context", context);
+        }
+        if (value != null) {
+            entry.put("contentType", bucket.codec().contentType()).put("base64", value);
+        }
+        items.add(new Item(bucket, key, op.equals("get"), value, (entry + "\n").getBytes(UTF_8)));
+        return this;
+    }
+
+    /**
+     * Sends the requests, in several parts if they exceed a node's limits, and retries those that
+     * would be retried alone. The options of the client that created the batch apply.
+     *
+     * @return a result for each request, in order; check each one, because the future does not fail
+     */
+    public CompletableFuture<List<Result>> send() {
+        return new BatchSender(client, List.copyOf(items)).send();
+    }
+
+    /** Like {@link #send}, but fails with the first request's failure, if there is one. */
+    public CompletableFuture<List<Result>> sendOrFail() {
+        return send().thenApply(results -> {
+            results.forEach(Result::requireSuccess);
+            return results;
+        });
+    }
+
+    /** The result of one request. */
+    public static final class Result {
+
+        private final Item item;
+        private final List<byte[]> values;
+        private final @Nullable String context;
+        private final @Nullable CoterieException failure;
+
+        Result(
+                Item item,
+                List<byte[]> values,
+                @Nullable String context,
+                @Nullable CoterieException failure) {
+            this.item = item;
+            this.values = values;
+            this.context = context;
+            this.failure = failure;
+        }
+
+        /** The key of the request. */
+        public String key() {
+            return item.key();
+        }
+
+        /** Why the request failed, or empty if it succeeded. A read of a missing key succeeds. */
+        public Optional<CoterieException> failure() {
+            return Optional.ofNullable(failure);
+        }
+
+        /**
+         * Returns what the same method of the bucket would have returned.
+         *
+         * @throws CoterieException if the request failed
+         * @throws IllegalArgumentException if the request was for another bucket
+         */
+        public <T> Versioned<T> get(Bucket<T> bucket) {
+            if (!bucket.name().equals(item.bucket().name())) {
+                throw new IllegalArgumentException(
+                        "the result is of the bucket '"
+                                + item.bucket().name()
+                                + "', not of '"
+                                + bucket.name()
+                                + "'");
+            }
+            requireSuccess();
+            return bucket.merged(item.key(), values.stream(), context);
+        }
+
+        private void requireSuccess() {
+            if (failure != null) {
+                throw failure;
+            }
+        }
+    }
+}

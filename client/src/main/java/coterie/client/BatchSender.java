@@ -1,0 +1,196 @@
+package coterie.client;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.JsonNode;
+import coterie.client.Batch.Item;
+import coterie.client.Batch.Result;
+import coterie.client.RequestDispatcher.Mode;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Sends a {@link Batch} part by part, and retries the requests for which that is safe. */
+final class BatchSender {
+
+    private static final int MAX_PART_REQUESTS = 1_000;
+
+    /** Below the default body limit of common proxies. A larger request is sent alone. */
+    private static final int MAX_PART_BYTES = 1_000_000;
+
+    /** A part gets the client's timeout once more for so many requests. */
+    private static final int REQUESTS_PER_TIMEOUT = 256;
+
+    /** What a node's {@code Retry-After} would say. */
+    private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
+
+    private final Coterie client;
+    private final List<Item> items;
+    private final Result[] results;
+
+    BatchSender(Coterie client, List<Item> items) {
+        this.client = client;
+        this.items = items;
+        this.results = new Result[items.size()];
+    }
+
+    CompletableFuture<List<Result>> send() {
+        CompletableFuture<Void> sent = CompletableFuture.completedFuture(null);
+        for (List<Integer> part : parts()) {
+            sent = sent.thenCompose(previous -> send(part, 1));
+        }
+        return sent.thenApply(all -> List.of(results));
+    }
+
+    private List<List<Integer>> parts() {
+        List<List<Integer>> parts = new ArrayList<>();
+        List<Integer> part = List.of();
+        long bytes = 0;
+        for (int i = 0; i < items.size(); i++) {
+            byte[] line = items.get(i).line();
+            if (line == null) {
+                results[i] = new Result(items.get(i), List.of(), null, null);
+                continue;
+            }
+            if (part.isEmpty()
+                    || part.size() == MAX_PART_REQUESTS
+                    || bytes + line.length > MAX_PART_BYTES) {
+                part = new ArrayList<>();
+                parts.add(part);
+                bytes = 0;
+            }
+            part.add(i);
+            bytes += line.length;
+        }
+        return parts;
+    }
+
+    private CompletableFuture<Void> send(List<Integer> part, int attempt) {
+        ByteArrayOutputStream body = new ByteArrayOutputStream();
+        part.forEach(i -> body.writeBytes(Objects.requireNonNull(items.get(i).line())));
+        Request request =
+                Request.of("POST", "/v1/batch")
+                        .withBody("application/x-ndjson", body.toByteArray());
+        Coterie patient =
+                client.withTimeout(
+                        client.timeout().multipliedBy(1 + part.size() / REQUESTS_PER_TIMEOUT));
+        boolean isRead = part.stream().allMatch(i -> items.get(i).isRead());
+        return (isRead ? patient.send(request, Mode.READ_ONLY) : patient.send(request))
+                .handle((response, failure) ->
+                        failure == null
+                                ? received(part, response)
+                                : failed(part, CoterieException.of(failure)))
+                .thenCompose(again ->
+                        again.isEmpty() || attempt >= client.attempts()
+                                ? CompletableFuture.completedFuture(null)
+                                : Threads.pause(RETRY_PAUSE.plus(Backoff.afterFailure(attempt)))
+                                        .thenCompose(paused -> send(again, attempt + 1)));
+    }
+
+    /** The whole request was already retried as far as is safe. */
+    private List<Integer> failed(List<Integer> part, CoterieException failure) {
+        for (int i : part) {
+            Item item = items.get(i);
+            results[i] =
+                    new Result(
+                            item, List.of(), null, item.isRead() ? failure.notApplied() : failure);
+        }
+        return List.of();
+    }
+
+    /** Stores the results, and returns the requests to send again. */
+    private List<Integer> received(List<Integer> part, Response response) {
+        if (response.status() != 200) {
+            return failed(part, response.problem());
+        }
+        byte[] body = response.body();
+        int from = 0;
+        for (int at = 0; at < part.size(); at++) {
+            int to = from;
+            while (to < body.length && body[to] != '\n') {
+                to++;
+            }
+            try {
+                results[part.get(at)] =
+                        result(items.get(part.get(at)), Arrays.copyOfRange(body, from, to));
+            } catch (IOException | UncheckedIOException e) {
+                return failed(
+                        part.subList(at, part.size()),
+                        CoterieException.unreachable("the response is incomplete", e, true));
+            }
+            from = Math.min(to + 1, body.length);
+        }
+        return retriable(part);
+    }
+
+    private static Result result(Item item, byte[] line) throws IOException {
+        int status = 0;
+        String context = null;
+        JsonNode problem = null;
+        try (JsonParser parser = DocumentCodec.JSON.createParser(line)) {
+            parser.nextToken();
+            while (parser.nextToken() == JsonToken.FIELD_NAME) {
+                String name = parser.currentName();
+                parser.nextToken();
+                switch (name) {
+                    case "status" -> status = parser.getIntValue();
+                    case "context" -> context = parser.getText();
+                    case "problem" -> problem = parser.readValueAsTree();
+                    default -> parser.skipChildren();
+                }
+            }
+        }
+        if (status == 0) {
+            throw new IOException("a result has no status");
+        }
+        boolean isAbsent = status == 404 && item.isRead();
+        if (problem != null && !isAbsent) {
+            return new Result(
+                    item,
+                    List.of(),
+                    null,
+                    CoterieException.of(status, problem, item.isRead(), false));
+        }
+        return new Result(item, values(item.value(), line), context, null);
+    }
+
+    private static List<byte[]> values(byte @Nullable [] written, byte[] line) {
+        return written != null
+                ? List.of(written)
+                : DocumentCodec.entries(line).stream()
+                        .flatMap(sibling -> sibling.value().stream())
+                        .toList();
+    }
+
+    /** A request is not retried after a later one for its key has run, since they would swap. */
+    private List<Integer> retriable(List<Integer> part) {
+        List<Integer> again = new ArrayList<>();
+        Set<List<String>> overtaken = new HashSet<>();
+        for (int at = part.size() - 1; at >= 0; at--) {
+            int i = part.get(at);
+            List<String> key = List.of(items.get(i).bucket().name(), items.get(i).key());
+            boolean isSafe =
+                    results[i]
+                            .failure()
+                            .filter(failure ->
+                                    CoterieException.isTransient(failure.status())
+                                            && !failure.mayHaveApplied())
+                            .isPresent();
+            if (isSafe && !overtaken.contains(key)) {
+                again.add(0, i);
+            } else {
+                overtaken.add(key);
+            }
+        }
+        return again;
+    }
+}

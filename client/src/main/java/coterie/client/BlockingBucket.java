@@ -1,0 +1,67 @@
+package coterie.client;
+
+import static coterie.client.BlockingCoterie.await;
+
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * A view of a {@link Bucket} whose methods wait for their result, and throw a {@link
+ * CoterieException} directly.
+ *
+ * @param <T> the type of the values
+ */
+public final class BlockingBucket<T> {
+
+    private final Bucket<T> bucket;
+
+    BlockingBucket(Bucket<T> bucket) {
+        this.bucket = bucket;
+    }
+
+    /** See {@link Bucket#get(String)}. */
+    public Versioned<T> get(String key) {
+        return await(bucket.get(key));
+    }
+
+    /** See {@link Bucket#update(String, Function)}. */
+    public Versioned<T> update(String key, Function<Optional<T>, T> change) {
+        return await(bucket.update(key, change));
+    }
+
+    /** See {@link Bucket#put(Versioned, Object)}. */
+    public Versioned<T> put(Versioned<T> seen, T value) {
+        return await(bucket.put(seen, value));
+    }
+
+    /** See {@link Bucket#delete(Versioned)}. */
+    public Versioned<T> delete(Versioned<T> seen) {
+        return await(bucket.delete(seen));
+    }
+
+    /** See {@link Bucket#add(String, Object)}. */
+    public Versioned<T> add(String key, T value) {
+        return await(bucket.add(key, value));
+    }
+
+    /** See {@link Bucket#deleteByPrefix(String)}. */
+    public long deleteByPrefix(String prefix) {
+        return await(bucket.deleteByPrefix(prefix));
+    }
+
+    /** See {@link Bucket#deleteAll()}. */
+    public long deleteAll() {
+        return await(bucket.deleteAll());
+    }
+
+    /** The keys with this prefix, in byte order. Pages are fetched as the stream is consumed. */
+    public Stream<String> keys(String prefix) {
+        return KeyPage.stream(after -> bucket.keys(prefix, after));
+    }
+
+    /** The asynchronous bucket. */
+    public Bucket<T> async() {
+        return bucket;
+    }
+}

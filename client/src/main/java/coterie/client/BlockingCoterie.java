@@ -1,0 +1,83 @@
+package coterie.client;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.function.BinaryOperator;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A view of a {@link Coterie} whose methods wait for their result, and throw a {@link
+ * CoterieException} directly. It is thread-safe. Closing it closes the client.
+ */
+public final class BlockingCoterie implements AutoCloseable {
+
+    private final Coterie client;
+
+    BlockingCoterie(Coterie client) {
+        this.client = client;
+    }
+
+    /**
+     * Waits for any future of the client, such as that of a batch or a lock.
+     *
+     * @throws CoterieException if the request fails, or with the code {@code interrupted}; an
+     *     exception of the application's own function is thrown as it is
+     */
+    public static <T extends @Nullable Object> T await(CompletableFuture<T> future) {
+        try {
+            return future.get();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            future.cancel(false);
+            throw new CoterieException(0, "interrupted", "the thread was interrupted", true, e);
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof CoterieException problem) {
+                throw problem.withCallersStack();
+            }
+            if (e.getCause() instanceof RuntimeException cause) {
+                throw cause;
+            }
+            if (e.getCause() instanceof Error error) {
+                throw error;
+            }
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** See {@link Coterie#with(Options)}. */
+    public BlockingCoterie with(Options options) {
+        return client.with(options).blocking();
+    }
+
+    /** See {@link Coterie#bucket}. */
+    public <T> BlockingBucket<T> bucket(String name, Codec<T> codec, BinaryOperator<T> merge) {
+        return client.bucket(name, codec, merge).blocking();
+    }
+
+    /** See {@link Coterie#strongBucket}. */
+    public <T> BlockingStrongBucket<T> strongBucket(String name, Codec<T> codec) {
+        return client.strongBucket(name, codec).blocking();
+    }
+
+    /** See {@link Coterie#transact}. */
+    public void transact(List<? extends StrongKey<?>> keys, Consumer<TransactionScope> body) {
+        await(client.transact(keys, body));
+    }
+
+    /** See {@link Coterie#deleteProperties}. */
+    public void deleteProperties(String bucket) {
+        await(client.deleteProperties(bucket));
+    }
+
+    /** The asynchronous client. */
+    public Coterie async() {
+        return client;
+    }
+
+    @Override
+    public void close() {
+        client.close();
+    }
+}

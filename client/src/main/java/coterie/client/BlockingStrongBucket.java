@@ -1,0 +1,83 @@
+package coterie.client;
+
+import static coterie.client.BlockingCoterie.await;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * A view of a {@link StrongBucket} whose methods wait for their result, and throw a {@link
+ * CoterieException} directly.
+ *
+ * @param <T> the type of the values
+ */
+public final class BlockingStrongBucket<T> {
+
+    private final StrongBucket<T> bucket;
+
+    BlockingStrongBucket(StrongBucket<T> bucket) {
+        this.bucket = bucket;
+    }
+
+    /** See {@link StrongBucket#get(String)}. */
+    public Versioned<T> get(String key) {
+        return await(bucket.get(key));
+    }
+
+    /** See {@link StrongBucket#update(String, Function)}. */
+    public Versioned<T> update(String key, Function<Optional<T>, T> change) {
+        return await(bucket.update(key, change));
+    }
+
+    /** See {@link StrongBucket#put(Versioned, Object)}. */
+    public Versioned<T> put(Versioned<T> seen, T value) {
+        return await(bucket.put(seen, value));
+    }
+
+    /** See {@link StrongBucket#delete(Versioned)}. */
+    public Versioned<T> delete(Versioned<T> seen) {
+        return await(bucket.delete(seen));
+    }
+
+    /** See {@link StrongBucket#put(String, Object)}. */
+    public Versioned<T> put(String key, T value) {
+        return await(bucket.put(key, value));
+    }
+
+    /** See {@link StrongBucket#delete(String)}. */
+    public Versioned<T> delete(String key) {
+        return await(bucket.delete(key));
+    }
+
+    /** See {@link StrongBucket#snapshot(String...)}. */
+    public List<Versioned<T>> snapshot(String... keys) {
+        return await(bucket.snapshot(keys));
+    }
+
+    /** See {@link StrongBucket#deleteByPrefix(String)}. */
+    public long deleteByPrefix(String prefix) {
+        return await(bucket.deleteByPrefix(prefix));
+    }
+
+    /** See {@link StrongBucket#deleteAll()}. */
+    public long deleteAll() {
+        return await(bucket.deleteAll());
+    }
+
+    /** The keys with this prefix, in byte order. Pages are fetched as the stream is consumed. */
+    public Stream<String> keys(String prefix) {
+        return KeyPage.stream(after -> bucket.keys(prefix, after));
+    }
+
+    /** See {@link StrongBucket#key}. */
+    public StrongKey<T> key(String key) {
+        return bucket.key(key);
+    }
+
+    /** The asynchronous bucket. */
+    public StrongBucket<T> async() {
+        return bucket;
+    }
+}

@@ -1,0 +1,90 @@
+package coterie.client;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/**
+ * Acquires a lock that renews itself. {@link Coterie#lock(String)} creates it. Not thread-safe.
+ *
+ * <pre>{@code
+ * try (Lock lock = coterie.lock("report").waitUpTo(Duration.ofMinutes(1)).acquire().join()) {
+ *     lock.fenced().strongBucket("reports", Codec.TEXT).put("today", "done").join();
+ * }
+ * }</pre>
+ */
+public final class LockRequest {
+
+    /** The longest wait that a node allows for one request. */
+    private static final Duration MAX_WAIT = Duration.ofSeconds(50);
+
+    private final Coterie client;
+    private final String name;
+    private String owner = "process " + ProcessHandle.current().pid();
+    private Duration ttl = Duration.ofSeconds(10);
+    private Duration wait = Duration.ZERO;
+    private Consumer<CoterieException> onLoss = cause -> {};
+
+    LockRequest(Coterie client, String name) {
+        this.client = client;
+        this.name = name;
+    }
+
+    /** Sets the name that other clients see as the holder. The default has the process id. */
+    public LockRequest owner(String text) {
+        owner = text;
+        return this;
+    }
+
+    /** Sets how long the lock outlives a holder that died, from 1 s to 1 h. The default is 10 s. */
+    public LockRequest ttl(Duration time) {
+        ttl = time;
+        return this;
+    }
+
+    /** Sets how long to wait for another holder. By default, the request does not wait. */
+    public LockRequest waitUpTo(Duration time) {
+        if (time.isNegative()) {
+            throw new IllegalArgumentException(
+                    "the wait is " + time + ", but must not be negative");
+        }
+        wait = time;
+        return this;
+    }
+
+    /**
+     * Sets what to do if the lock is lost or cannot be renewed in time. It runs at most once, on a
+     * thread of its own, and not after a release.
+     */
+    public LockRequest onLoss(Consumer<CoterieException> callback) {
+        onLoss = callback;
+        return this;
+    }
+
+    /** Acquires the lock. Fails with the code {@code locked} if another owner still holds it. */
+    public CompletableFuture<Lock> acquire() {
+        Consumer<CoterieException> callback = onLoss;
+        CompletableFuture<Lock> acquired =
+                take(owner, ttl, wait).thenCompose(lock -> lock.keepRenewed(callback));
+        CompletableFuture<Lock> result = acquired.copy();
+        // A lock that nobody waits for any more would otherwise be renewed for ever.
+        var unused =
+                result.exceptionallyCompose(abandoned ->
+                        acquired.thenCompose(lock -> lock.release().thenApply(released -> lock)));
+        return result;
+    }
+
+    private CompletableFuture<Lock> take(String holder, Duration lease, Duration left) {
+        if (left.compareTo(MAX_WAIT) <= 0) {
+            return Lock.take(client, name, holder, lease, left);
+        }
+        long sinceNanos = System.nanoTime();
+        return Lock.take(client, name, holder, lease, MAX_WAIT)
+                .exceptionallyCompose(failure -> {
+                    Duration rest = left.minusNanos(System.nanoTime() - sinceNanos);
+                    return CoterieException.hasCode(failure, "locked") && !rest.isNegative()
+                            ? take(holder, lease, rest)
+                            : CompletableFuture.failedFuture(failure);
+                });
+    }
+}

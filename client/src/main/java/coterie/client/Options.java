@@ -1,0 +1,106 @@
+package coterie.client;
+
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+
+/**
+ * The consistency and timeout of requests, for {@link Coterie#with(Options)}. Options are
+ * immutable. Those that are not set take the bucket's properties. Strong keys, locks and
+ * transactions always use a majority, so only the timeout applies to them.
+ *
+ * <pre>{@code
+ * Coterie careful = coterie.with(Options.DEFAULT.w(Replicas.ALL).strict());
+ * }</pre>
+ */
+public final class Options {
+
+    /** Sets nothing. */
+    public static final Options DEFAULT = new Options(Map.of());
+
+    static final String TIMEOUT_HEADER = "Coterie-Timeout-Ms";
+
+    private static final int MAX_REPLICAS = 9;
+    private static final int MAX_TIMEOUT_MILLIS = 60_000;
+
+    private final Map<String, String> headers;
+
+    private Options(Map<String, String> headers) {
+        this.headers = headers;
+    }
+
+    /** Sets the number of replicas of each key, from 1 to 9. */
+    public Options n(int replicas) {
+        return with("Coterie-N", count("n", replicas));
+    }
+
+    /** Sets how many replicas must respond to a read or a listing, from 1 to N. */
+    public Options r(int replicas) {
+        return with("Coterie-R", count("r", replicas));
+    }
+
+    /** Sets how many replicas must respond to a read or a listing. */
+    public Options r(Replicas replicas) {
+        return with("Coterie-R", replicas.name().toLowerCase(Locale.ROOT));
+    }
+
+    /** Sets how many replicas must store a write, from 1 to N. */
+    public Options w(int replicas) {
+        return with("Coterie-W", count("w", replicas));
+    }
+
+    /** Sets how many replicas must store a write. */
+    public Options w(Replicas replicas) {
+        return with("Coterie-W", replicas.name().toLowerCase(Locale.ROOT));
+    }
+
+    /** Counts only a key's primaries towards R and W. */
+    public Options strict() {
+        return with("Coterie-Quorum", "strict");
+    }
+
+    /** Counts fallback nodes too. */
+    public Options sloppy() {
+        return with("Coterie-Quorum", "sloppy");
+    }
+
+    /** Makes each read see everything that was read or written in a session before. */
+    public Options session() {
+        return with("Coterie-Consistency", "session");
+    }
+
+    /**
+     * Sets how long a node works on a request, from 1 ms to 60 s. The client waits a little longer.
+     */
+    public Options timeout(Duration time) {
+        if (time.toMillis() < 1 || time.toMillis() > MAX_TIMEOUT_MILLIS) {
+            throw new IllegalArgumentException(
+                    "the timeout is " + time + ", but must be from 1 ms to 60 s");
+        }
+        return with(TIMEOUT_HEADER, Long.toString(time.toMillis()));
+    }
+
+    private static String count(String name, int replicas) {
+        if (replicas < 1 || replicas > MAX_REPLICAS) {
+            throw new IllegalArgumentException(
+                    name + " is " + replicas + ", but must be from 1 to " + MAX_REPLICAS);
+        }
+        return Integer.toString(replicas);
+    }
+
+    private Options with(String header, String value) {
+        Map<String, String> more = new LinkedHashMap<>(headers);
+        more.put(header, value);
+        return new Options(more);
+    }
+
+    Map<String, String> headers() {
+        return headers;
+    }
+
+    @Override
+    public String toString() {
+        return headers.toString();
+    }
+}

@@ -1,0 +1,82 @@
+package coterie.client;
+
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/**
+ * The keys of one attempt of {@link Coterie#transact}. Reads come from one snapshot and see the
+ * attempt's own writes. Writes take effect together when the function returns.
+ */
+public final class TransactionScope {
+
+    private final Map<StrongKey<?>, Versioned<byte[]>> read = new LinkedHashMap<>();
+    private final Map<StrongKey<?>, Optional<byte[]>> written = new HashMap<>();
+    private boolean isOpen = true;
+
+    private TransactionScope(List<? extends StrongKey<?>> keys, List<Versioned<byte[]>> snapshot) {
+        for (int i = 0; i < keys.size(); i++) {
+            read.put(keys.get(i), snapshot.get(i));
+        }
+    }
+
+    static CompletableFuture<Void> attempt(
+            Coterie client, List<? extends StrongKey<?>> keys, Consumer<TransactionScope> body) {
+        // A snapshot takes no fencing token. The commit has it, and fails if a key has changed.
+        return StrongBucket.snapshot(client.without(List.of(Lock.FENCE_HEADER)), keys)
+                .thenCompose(snapshot -> {
+                    TransactionScope scope = new TransactionScope(keys, snapshot);
+                    body.accept(scope);
+                    return scope.commit(client);
+                });
+    }
+
+    /** Returns the key's value, or empty if it has none. */
+    public <T> Optional<T> get(StrongKey<T> key) {
+        return written.getOrDefault(key, seen(key).value()).map(key.bucket().codec()::decode);
+    }
+
+    /** Sets the key's value. */
+    public <T> void put(StrongKey<T> key, T value) {
+        var unused = seen(key);
+        written.put(key, Optional.of(key.bucket().codec().encode(value)));
+    }
+
+    /** Deletes the key. */
+    public void delete(StrongKey<?> key) {
+        var unused = seen(key);
+        written.put(key, Optional.empty());
+    }
+
+    private Versioned<byte[]> seen(StrongKey<?> key) {
+        if (!isOpen) {
+            throw new IllegalStateException("the transaction's function has already returned");
+        }
+        Versioned<byte[]> seen = read.get(key);
+        if (seen == null) {
+            throw new IllegalArgumentException(
+                    key + " is not among the transaction's keys " + read.keySet());
+        }
+        return seen;
+    }
+
+    private CompletableFuture<Void> commit(Coterie client) {
+        isOpen = false;
+        if (written.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        Transaction transaction = client.transaction();
+        read.forEach((key, seen) -> {
+            if (written.containsKey(key)) {
+                transaction.write(key.bucket(), seen, written.get(key).orElse(null));
+            } else {
+                transaction.entry(key.bucket(), seen);
+            }
+        });
+        return transaction.commit().thenAccept(version -> {});
+    }
+}

@@ -1,0 +1,119 @@
+package coterie.client;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodySubscribers;
+import java.time.Duration;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * Performs HTTP exchanges on a bounded pool of threads, which also bounds the connections. The
+ * JDK's {@code sendAsync} bounds neither: on two cores, Java 17 starts a thread for each response.
+ */
+final class Transport {
+
+    static final int MAX_QUEUED = 100_000;
+
+    private final HttpClient http;
+    private final ThreadPoolExecutor workers;
+    private final ExecutorService unqueued =
+            Executors.newCachedThreadPool(Threads.named("coterie-request"));
+
+    Transport(HttpClient http, int maxConnections) {
+        this.http = http;
+        this.workers =
+                new ThreadPoolExecutor(
+                        maxConnections,
+                        maxConnections,
+                        Threads.IDLE_SECONDS,
+                        TimeUnit.SECONDS,
+                        new LinkedBlockingQueue<>(MAX_QUEUED),
+                        Threads.named("coterie-request")) {
+                    @Override
+                    protected void terminated() {
+                        HttpClients.release(http);
+                    }
+                };
+        workers.allowCoreThreadTimeOut(true);
+    }
+
+    int maxConnections() {
+        return workers.getMaximumPoolSize();
+    }
+
+    /**
+     * Runs a task that makes one exchange at a time.
+     *
+     * @param isQueued false for a request that must neither wait for others nor delay them
+     * @throws RejectedExecutionException if the queue is full or the transport is closed
+     */
+    void execute(Runnable task, boolean isQueued) {
+        (isQueued ? workers : unqueued).execute(task);
+    }
+
+    /**
+     * Blocks until the response is complete or, if it is streamed, until its headers arrive. The
+     * JDK's own timeout would not cover the body.
+     */
+    HttpResponse<InputStream> exchange(HttpRequest request, Duration timeout, boolean isStreamed)
+            throws IOException, TimeoutException {
+        Alarm alarm = new Alarm();
+        Future<?> timer = Threads.after(timeout, alarm::ring);
+        try {
+            return http.send(
+                    request,
+                    head ->
+                            isStreamed && head.statusCode() < 400
+                                    ? BodySubscribers.ofInputStream()
+                                    : BodySubscribers.mapping(
+                                            BodySubscribers.ofByteArray(),
+                                            ByteArrayInputStream::new));
+        } catch (InterruptedException e) {
+            TimeoutException late = new TimeoutException();
+            late.initCause(e);
+            throw late;
+        } finally {
+            timer.cancel(false);
+            alarm.disarm();
+        }
+    }
+
+    /** Interrupts the thread that created it, which aborts that thread's exchange. */
+    private static final class Alarm {
+        private final Thread thread = Thread.currentThread();
+        private boolean isArmed = true;
+
+        @SuppressWarnings("Interruption") // the thread is the transport's own
+        synchronized void ring() {
+            if (isArmed) {
+                thread.interrupt();
+            }
+        }
+
+        synchronized void disarm() {
+            isArmed = false;
+            var unused = Thread.interrupted();
+        }
+    }
+
+    boolean isClosed() {
+        return workers.isShutdown();
+    }
+
+    /** Accepts no more tasks. Those that were accepted still run. */
+    void close() {
+        unqueued.shutdown();
+        workers.shutdown();
+    }
+}
