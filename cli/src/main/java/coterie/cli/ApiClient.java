@@ -51,7 +51,7 @@ final class ApiClient {
      * @param url of any node, as {@code http://HOST:PORT}
      */
     ApiClient(String url) {
-        this(builder(url).patience(LONGEST_TIMEOUT).build());
+        this(builder(url).timeout(LONGEST_TIMEOUT).build());
     }
 
     ApiClient(Coterie client) {
@@ -64,7 +64,7 @@ final class ApiClient {
     /** A command tries each node once, and leaves the rest to whoever runs it. */
     static Coterie.Builder builder(String... urls) {
         return Coterie.builder(urls)
-                .patience(DEFAULT_TIMEOUT)
+                .timeout(DEFAULT_TIMEOUT)
                 .attempts(urls.length)
                 .probeBeforeWrites();
     }
@@ -178,26 +178,41 @@ final class ApiClient {
     Supplier<ApiResponse> begin(
             String method, String target, Map<String, String> headers, byte @Nullable [] body) {
         Response response =
-                open(new Request(method, target, headers, body == null ? new byte[0] : body));
+                open(new Request(method, target, headers, body == null ? new byte[0] : body), 1);
         return () -> answer(response);
+    }
+
+    /** Sends a request that lists keys and then changes them, each step with its own timeout. */
+    ApiResponse slowRequest(String method, String target, Map<String, String> headers) {
+        return answer(
+                withTimeout(LONGEST_TIMEOUT)
+                        .open(new Request(method, target, headers, new byte[0]), 3));
     }
 
     /** The body of a long answer. */
     InputStream download(String target) {
-        Response response = withTimeout(LONGEST_TIMEOUT).open(Request.of("GET", target));
+        return withTimeout(LONGEST_TIMEOUT).stream("GET", target, Map.of(), new byte[0]);
+    }
+
+    /** The body of a {@code 200} response, as it arrives. */
+    InputStream stream(String method, String target, Map<String, String> headers, byte[] body) {
+        Response response = open(new Request(method, target, headers, body), 1);
         if (response.status() != 200) {
             throw ProblemException.of(answer(response));
         }
         return response.stream();
     }
 
-    private Response open(Request request) {
+    /**
+     * @param steps how many times the node may take the timeout
+     */
+    private Response open(Request request, int steps) {
         request.headers().forEach(ApiClient::requireSendable);
         String millis = request.headers().getOrDefault(TIMEOUT_HEADER, "");
         // The node rejects any other value, and names the limits.
         Coterie timed =
                 millis.matches("[0-9]{1,5}")
-                        ? client.withTimeout(GRACE.plusMillis(Integer.parseInt(millis)))
+                        ? client.withTimeout(GRACE.plusMillis(steps * Long.parseLong(millis)))
                         : client;
         try {
             return timed.open(request).join();

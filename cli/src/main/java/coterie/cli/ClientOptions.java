@@ -19,6 +19,7 @@ import java.util.Map;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -29,6 +30,12 @@ final class ClientOptions {
 
     private static final String DEFAULT_URL = "http://127.0.0.1:8101";
     private static final int MAX_PORT = 65_535;
+    private static final String QUORUM_HELP =
+            "strict: only primaries count; sloppy: fallback nodes count too (default:"
+                    + " the bucket's quorum)";
+    private static final String SESSION_HELP =
+            "use session consistency: see everything that was read or written with"
+                    + " --session before";
 
     @Spec(Spec.Target.MIXEE)
     @SuppressWarnings("NullAway.Init") // picocli sets it
@@ -168,12 +175,7 @@ final class ClientOptions {
                 description = "the number of replicas of the key (default: the bucket's n)")
         private @Nullable String n;
 
-        @Option(
-                names = "--quorum",
-                paramLabel = "KIND",
-                description =
-                        "strict: only primaries count; sloppy: fallback nodes count too (default:"
-                                + " the bucket's quorum)")
+        @Option(names = "--quorum", paramLabel = "KIND", description = QUORUM_HELP)
         private @Nullable String quorum;
 
         @Option(
@@ -190,11 +192,7 @@ final class ClientOptions {
                 description = "the request timeout in milliseconds: 1 to 60000 (default: 5000)")
         private @Nullable String timeoutMs;
 
-        @Option(
-                names = "--session",
-                description =
-                        "use session consistency: see everything that was read or written with"
-                                + " --session before")
+        @Option(names = "--session", description = SESSION_HELP)
         private boolean session;
 
         private Map<String, String> headers() {
@@ -270,5 +268,35 @@ final class ClientOptions {
                         "the number of replicas that must store the write: a number, one, quorum or"
                                 + " all (default: the bucket's w)")
         private @Nullable String w;
+    }
+
+    /** The options of the commands that read and write many keys. */
+    static final class Quorums {
+
+        @Mixin private final Replies replies = new Replies();
+
+        @Mixin private final Acknowledgements acknowledgements = new Acknowledgements();
+
+        @Mixin private final Timeout timeout = new Timeout();
+
+        @Option(names = "--quorum", paramLabel = "KIND", description = QUORUM_HELP)
+        private @Nullable String quorum;
+
+        @Option(names = "--session", description = SESSION_HELP)
+        private boolean session;
+
+        Map<String, String> headers() {
+            Map<String, String> headers = new LinkedHashMap<>(timeout());
+            Consistency.put(headers, "Coterie-Consistency", session ? "session" : null);
+            Consistency.put(headers, "Coterie-Quorum", quorum);
+            Consistency.put(headers, "Coterie-R", replies.r);
+            Consistency.put(headers, "Coterie-W", acknowledgements.w);
+            return headers;
+        }
+
+        /** The only header that also applies to strong keys. */
+        Map<String, String> timeout() {
+            return timeout.headers();
+        }
     }
 }

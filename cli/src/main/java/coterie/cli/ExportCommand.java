@@ -4,6 +4,7 @@ import coterie.http.edge.PercentEncoding;
 import coterie.http.edge.ProblemCode;
 import coterie.ring.Key;
 import java.util.ArrayDeque;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -140,13 +141,15 @@ final class ExportCommand implements Subcommand {
                     "Coterie-R", r != null ? r : api.properties(pages.bucket()).path("r").asText());
         }
         try (ExecutorService readers = Executors.newFixedThreadPool(CONCURRENT_READS)) {
-            Export export = new Export(api, space, pages.bucket(), reads, readers, out);
+            Export export =
+                    new Export(api, new Batches(api), space, pages.bucket(), reads, readers, out);
             pages.forEach(api, space, lists, out.after(), export::print);
         }
     }
 
     private record Export(
             ApiClient api,
+            Batches batches,
             KeySpacePath space,
             String bucket,
             Map<String, String> headers,
@@ -155,6 +158,32 @@ final class ExportCommand implements Subcommand {
 
         /** Prints the keys' documents in their order. */
         void print(List<String> keys) {
+            int printed = space == KeySpacePath.ORDINARY ? printBatch(keys) : 0;
+            printOneByOne(keys.subList(printed, keys.size()));
+            out.paged().accept(keys);
+        }
+
+        /** Returns how many of the keys are done. */
+        private int printBatch(List<String> keys) {
+            Iterator<String> listed = keys.iterator();
+            return batches.read(
+                    keys.stream()
+                            .map(key -> Batches.request("get", bucket, key, null, null))
+                            .toList(),
+                    headers,
+                    result -> {
+                        String key = listed.next();
+                        if (result.isFound()) {
+                            out.bytes().accept(result.document());
+                            out.bytes().accept(new byte[] {'\n'});
+                        } else if (result.status() == 404) {
+                            out.deleted().accept(Key.of(bucket, PercentEncoding.decode(key)));
+                        }
+                        return result.isFound() || result.status() == 404;
+                    });
+        }
+
+        private void printOneByOne(List<String> keys) {
             Queue<Future<Supplier<ApiClient.ApiResponse>>> begun = new ArrayDeque<>();
             int asked = 0;
             for (String key : keys) {
@@ -172,7 +201,6 @@ final class ExportCommand implements Subcommand {
                 }
                 print(key, answer);
             }
-            out.paged().accept(keys);
         }
 
         private Supplier<ApiClient.ApiResponse> begin(String key) {

@@ -27,6 +27,8 @@ final class HelpText {
                             "get",
                             "put",
                             "delete",
+                            "batch",
+                            "drop",
                             "keys",
                             "buckets",
                             "transaction",

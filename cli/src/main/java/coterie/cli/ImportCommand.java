@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -107,8 +108,10 @@ final class ImportCommand implements Subcommand {
 
     /** Stores all lines, and returns the exit status. */
     int importFrom(InputStream in, ImportedLine.Target target) throws IOException {
-        try (LineWriters writers = new LineWriters()) {
-            storeAll(in, writers, target);
+        BatchImport batches = new BatchImport(target, new Tally());
+        try (LineWriters writers =
+                new LineWriters((group, written) -> store(target, batches, group, written))) {
+            storeAll(in, writers);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -125,7 +128,7 @@ final class ImportCommand implements Subcommand {
     }
 
     /** Lines are read in order, so that of several bad ones the first is named. */
-    private void storeAll(InputStream in, LineWriters writers, ImportedLine.Target target)
+    private void storeAll(InputStream in, LineWriters writers)
             throws IOException, InterruptedException {
         long place = 0;
         try {
@@ -136,7 +139,7 @@ final class ImportCommand implements Subcommand {
                 if (found == null) {
                     return;
                 }
-                store(found, place, writers, target);
+                store(found, place, writers);
             }
         } catch (ProblemException e) {
             failed(place, e);
@@ -161,12 +164,11 @@ final class ImportCommand implements Subcommand {
         }
     }
 
-    private void store(
-            RecordReader.Found found, long place, LineWriters writers, ImportedLine.Target target)
+    private void store(RecordReader.Found found, long place, LineWriters writers)
             throws InterruptedException {
         try {
             ImportedLine line = ImportedLine.read(found.json(), found.line(), keyField);
-            writers.execute(line, written -> store(target, line, place, written));
+            writers.add(new LineWriters.Pending(line, place));
         } catch (ProblemException e) {
             rejected(place, e, "");
         }
@@ -193,29 +195,54 @@ final class ImportCommand implements Subcommand {
 
     private void store(
             ImportedLine.Target target,
-            ImportedLine line,
-            long place,
+            BatchImport batches,
+            List<LineWriters.Pending> group,
             Map<String, String> written) {
+        Tally tally = new Tally();
+        List<LineWriters.Pending> left =
+                group.stream().filter(pending -> isWanted(pending.place())).toList();
         try {
-            if (isWanted(place)) {
-                boolean changed = line.store(target, written);
-                (changed ? stored : unchanged).incrementAndGet();
-                long done = progress.incrementAndGet();
-                if (done % PROGRESS_LINES == 0) {
-                    System.err.println("imported " + done + " so far");
-                }
-            }
-        } catch (ProblemException e) {
-            rejected(place, e.in(line.number()), "");
-        } catch (UnreachableException e) {
-            failed(
-                    place,
-                    Thread.currentThread().isInterrupted()
-                            ? interrupted()
-                            : new UnreachableException(
-                                    e.getMessage() + " (line " + line.number() + ")", e));
+            left = batches.store(left, written);
         } catch (RuntimeException e) {
-            failed(place, e);
+            tally.failed(left.getFirst(), e);
+        }
+        for (LineWriters.Pending pending : left) {
+            try {
+                if (isWanted(pending.place())) {
+                    tally.done(pending.line().store(target, written));
+                }
+            } catch (RuntimeException e) {
+                tally.failed(pending, e);
+            }
+        }
+    }
+
+    /** Counts the outcome of each line. */
+    private final class Tally implements BatchImport.Progress {
+
+        @Override
+        public void done(boolean wasWritten) {
+            (wasWritten ? stored : unchanged).incrementAndGet();
+            long done = progress.incrementAndGet();
+            if (done % PROGRESS_LINES == 0) {
+                System.err.println("imported " + done + " so far");
+            }
+        }
+
+        @Override
+        public void failed(LineWriters.Pending pending, RuntimeException cause) {
+            long number = pending.line().number();
+            switch (cause) {
+                case ProblemException e -> rejected(pending.place(), e.in(number), "");
+                case UnreachableException e ->
+                        ImportCommand.this.failed(
+                                pending.place(),
+                                Thread.currentThread().isInterrupted()
+                                        ? interrupted()
+                                        : new UnreachableException(
+                                                e.getMessage() + " (line " + number + ")", e));
+                default -> ImportCommand.this.failed(pending.place(), cause);
+            }
         }
     }
 

@@ -108,7 +108,7 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
         }
         ApiClient.ApiResponse held = target.read(path, written.get(path));
         List<ObjectLine.Restored> fitting = fittingFor(target);
-        if (isIn(held, fitting)) {
+        if (isIn(held.status(), held.body(), fitting)) {
             return false;
         }
         String covered = held.context();
@@ -169,13 +169,14 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
         return List.of(last);
     }
 
-    private static boolean isIn(ApiClient.ApiResponse held, List<ObjectLine.Restored> wanted) {
-        if (held.status() == 404) {
+    /** Whether a read with this status and object document has found exactly these values. */
+    static boolean isIn(int status, byte[] held, List<ObjectLine.Restored> wanted) {
+        if (status == 404) {
             return wanted.stream().allMatch(value -> value.bytes() == null);
         }
         ObjectLine.Document document;
         try {
-            document = ObjectLine.read(held.body(), true);
+            document = ObjectLine.read(held, true);
         } catch (IOException e) {
             throw ProblemException.badResponse("the response is not an object document", e);
         }

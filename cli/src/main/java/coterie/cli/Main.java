@@ -125,6 +125,8 @@ public final class Main implements Runnable {
                         new GetCommand(),
                         new PutCommand(),
                         new DeleteCommand(),
+                        new BatchCommand(),
+                        new DropCommand(),
                         new KeysCommand(),
                         new BucketsCommand(),
                         new ExportCommand(),

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import coterie.http.keys.EmbeddedValue;
+import coterie.http.keys.ObjectDocument;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -97,7 +98,7 @@ final class ObjectLine {
                     parser.nextToken();
                     int to = (int) parser.currentTokenLocation().getByteOffset();
                     byte[] value = Arrays.copyOfRange(document, from + JSON_MEMBER.length, to);
-                    if (!isPlain(value)) {
+                    if (!ObjectDocument.fitsLine(value)) {
                         line.write(document, copied, from - copied);
                         line.writeBytes("\"base64\":\"".getBytes(StandardCharsets.US_ASCII));
                         line.writeBytes(Base64.getEncoder().encode(value));
@@ -120,10 +121,6 @@ final class ObjectLine {
         return parser.getParsingContext().getNestingDepth();
     }
 
-    private static boolean isPlain(byte[] value) {
-        return isOneLine(value) && !isBlank(value[0]) && !isBlank(value[value.length - 1]);
-    }
-
     private static boolean isOneLine(byte[] value) {
         for (byte b : value) {
             if (b == '\n' || b == '\r') {
@@ -131,10 +128,6 @@ final class ObjectLine {
             }
         }
         return true;
-    }
-
-    private static boolean isBlank(byte b) {
-        return b == ' ' || b == '\t';
     }
 
     /**

@@ -43,6 +43,15 @@ final class ProblemException extends RuntimeException {
         return status < 500 && status != OVERLOADED;
     }
 
+    boolean isClientError() {
+        return status < 500;
+    }
+
+    /** Whether the node, or a proxy before it, does not have the route. */
+    boolean isMissingRoute() {
+        return status == 404 || status == 405;
+    }
+
     /** A successful response that no node can have sent. */
     static ProblemException badResponse(String what, @Nullable Exception cause) {
         ProblemException problem =

@@ -45,7 +45,7 @@ final class TopCommand implements Subcommand {
 
     @Override
     public Integer call() throws InterruptedException {
-        ApiClient any = new ApiClient(client.builder().patience(TIMEOUT).build());
+        ApiClient any = new ApiClient(client.builder().timeout(TIMEOUT).build());
         SortedMap<String, String> members = any.members();
         Map<String, Scrape> before = scrape(any, members);
         for (long shown = 0; shown < count; shown++) {

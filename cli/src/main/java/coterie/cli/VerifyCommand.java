@@ -76,7 +76,7 @@ final class VerifyCommand implements Subcommand {
                             + " is a last-write-wins bucket, which may discard concurrent writes;"
                             + " choose another --bucket");
         }
-        Coterie given = client.builder().patience(Duration.ofSeconds(10)).attempts(3).build();
+        Coterie given = client.builder().timeout(Duration.ofSeconds(10)).attempts(3).build();
         String cluster = any.cluster();
         String[] members =
                 any.members().values().stream()

@@ -156,4 +156,22 @@ class ConsoleKeysTest extends ConsoleFixture {
         browser.sees("Written");
         assertThat(get("kv/real/tea")).startsWith("300").contains("precious");
     }
+
+    @Test
+    void theKeysWithTheTypedPrefixCanBeDropped() {
+        put("kv/tidied/keep", "text/plain", "v");
+        put("kv/tidied/old-1", "text/plain", "v");
+        put("kv/tidied/old-2", "text/plain", "v");
+        openKey("tidied", "keep");
+        browser.type("Key prefix", "old-");
+        PartitionableCluster.await(
+                "only the prefix is listed",
+                () -> browser.offers("old-1") && !browser.offers("keep"));
+
+        browser.press("Drop these keys");
+        browser.confirm();
+
+        browser.sees("Deleted 2 keys");
+        assertThat(get("kv/tidied/keep")).isEqualTo("200 v");
+    }
 }

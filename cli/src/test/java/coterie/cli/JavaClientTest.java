@@ -1,28 +1,49 @@
 package coterie.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import coterie.client.Batch;
+import coterie.client.BlockingCoterie;
+import coterie.client.BlockingStrongBucket;
 import coterie.client.Bucket;
 import coterie.client.Codec;
 import coterie.client.Coterie;
+import coterie.client.CoterieException;
 import coterie.client.Lock;
+import coterie.client.Options;
+import coterie.client.Replicas;
+import coterie.client.Request;
 import coterie.client.StrongBucket;
+import coterie.client.StrongKey;
 import coterie.client.Transaction;
+import coterie.client.TransactionScope;
 import coterie.client.Versioned;
 import coterie.config.SettingSources;
 import coterie.verify.Canary;
 import coterie.verify.VerificationResults;
+import java.io.ByteArrayInputStream;
+import java.io.InputStream;
 import java.math.BigDecimal;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZonedDateTime;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -207,5 +228,157 @@ class JavaClientTest {
         assertThat(canary.conclude(Duration.ZERO).lines())
                 .filteredOn(line -> line.startsWith("UNKNOWN"))
                 .hasSize(3);
+    }
+
+    @Test
+    void aBatchIsSplitAndItsKeysCanBeListedAndDeleted() {
+        Coterie client = cluster.client().with(Options.DEFAULT.session().w(Replicas.ALL));
+        Bucket<String> many = client.bucket("many", Codec.TEXT, String::concat);
+        Batch load = client.batch();
+        IntStream.range(0, 1_100)
+                .forEach(i -> load.add(many, (i % 2 == 0 ? "100% " : "odd") + i, "v" + i));
+        load.sendOrFail().join();
+
+        List<Batch.Result> read =
+                client.batch()
+                        .add(many, "odd1", "v1")
+                        .get(many, "odd1")
+                        .get(many, "none")
+                        .get(many, "")
+                        .send()
+                        .join();
+        assertThat(read.get(1).get(many).value()).contains("v1v1");
+        assertThat(read.get(3).failure()).get().extracting(CoterieException::status).isEqualTo(400);
+        client.batch()
+                .put(many, read.get(1).get(many), "one")
+                .delete(many, read.get(2).get(many))
+                .sendOrFail()
+                .join();
+        assertThat(many.blocking().get("odd1").value()).contains("one");
+
+        assertThat(many.blocking().keys("")).hasSize(1_100).isSorted();
+        assertThat(many.blocking().deleteByPrefix("100%")).isEqualTo(550);
+        assertThat(many.blocking().keys("")).hasSize(550).allMatch(key -> key.startsWith("odd"));
+        assertThatThrownBy(() -> many.deleteByPrefix(""))
+                .isInstanceOf(IllegalArgumentException.class);
+    }
+
+    @Test
+    @Tag("ci")
+    void concurrentTransfersAllSucceedEvenThroughASessionClient() {
+        Coterie client = cluster.client().with(Options.DEFAULT.session().r(2));
+        BlockingStrongBucket<Integer> bank =
+                client.blocking().strongBucket("transfers", Codec.json(Integer.class));
+        StrongKey<Integer> ada = bank.key("ada");
+        StrongKey<Integer> bob = bank.key("bob");
+        Consumer<TransactionScope> transfer =
+                tx -> {
+                    tx.put(ada, tx.get(ada).orElse(0) - 1);
+                    tx.put(bob, tx.get(bob).orElse(0) + 1);
+                };
+        try (ExecutorService threads = Executors.newFixedThreadPool(4)) {
+            IntStream.range(0, 40)
+                    .forEach(_ ->
+                            threads.execute(
+                                    () -> client.blocking().transact(List.of(ada, bob), transfer)));
+        }
+
+        assertThatThrownBy(() -> client.blocking().transact(List.of(ada), transfer))
+                .hasMessageContaining("transfers/bob is not among");
+        assertThat(bank.snapshot("ada", "bob"))
+                .extracting(one -> one.value().orElseThrow())
+                .containsExactly(-40, 40);
+        assertThat(bank.deleteAll()).isEqualTo(2);
+    }
+
+    @Test
+    @Tag("ci")
+    void aLockRenewsItselfWhileAnotherOwnerWaitsAndReportsItsLoss() {
+        Coterie client = cluster.client();
+        CompletableFuture<Lock> waiting;
+        CompletableFuture<CoterieException> loss = new CompletableFuture<>();
+        try (Lock first = client.lock("renewed").ttl(Duration.ofSeconds(3)).acquire().join()) {
+            waiting =
+                    client.lock("renewed")
+                            .ttl(Duration.ofSeconds(3))
+                            .waitUpTo(Duration.ofMinutes(2))
+                            .onLoss(loss::complete)
+                            .acquire();
+            assertThatThrownBy(() ->
+                            BlockingCoterie.await(
+                                    client.lock("renewed")
+                                            .waitUpTo(Duration.ofSeconds(4))
+                                            .acquire()))
+                    .isInstanceOf(CoterieException.class)
+                    .hasMessageStartingWith("locked");
+            assertThat(first.isHeld()).isTrue();
+        }
+        Lock second = waiting.join();
+        client.send(Request.of("DELETE", "/v1/locks/renewed?token=" + second.token()))
+                .join()
+                .successful();
+
+        assertThat(loss.join().code()).isEqualTo("lost");
+        assertThat(second.isHeld()).isFalse();
+    }
+
+    record Order(Instant at, LocalDate day, ZonedDateTime due, Duration takes) {}
+
+    record Older(Instant at) {}
+
+    @Test
+    void jsonHasTimesAsTextAndIgnoresUnknownFields() throws Exception {
+        Order order =
+                new Order(
+                        Instant.ofEpochMilli(1),
+                        LocalDate.of(2040, 1, 2),
+                        ZonedDateTime.parse("2040-01-02T03:04+01:00[Europe/Zurich]"),
+                        Duration.ofMinutes(5));
+        byte[] json = Codec.json(Order.class).encoder().apply(order);
+
+        assertThat(json)
+                .asString()
+                .contains("\"1970-01-01T00:00:00.001Z\"", "\"2040-01-02\"", "\"PT5M\"");
+        assertThat(Codec.json(Order.class).decoder().apply(json)).isEqualTo(order);
+        assertThat(Codec.json(Older.class).decoder().apply(json).at()).isEqualTo(order.at());
+    }
+
+    @Test
+    void dropAsksFirstAndThenDeletesBothKindsOfKeysAndTheProperties() throws Exception {
+        Path requests =
+                Files.writeString(
+                        directory.resolve("requests.jsonl"),
+                        """
+                        {"op":"put","bucket":"dropped","key":"a1","text":"v"}
+                        {"op":"put","bucket":"dropped","key":"b1","text":"v"}
+                        {"op":"get","bucket":"dropped","key":"none"}
+                        """);
+        assertThat(cluster.run(0, "batch", requests).printed().lines()).hasSize(3);
+        cluster.run(0, "put", "dropped", "s", "v", "--strong").printed();
+        cluster.api(0)
+                .request("PUT", "/v1/buckets/dropped", Map.of(), "{\"w\":3}".getBytes(UTF_8))
+                .successful();
+        InputStream in = System.in;
+        try {
+            System.setIn(new ByteArrayInputStream("n\n".getBytes(UTF_8)));
+            assertThat(cluster.run(0, "drop", "dropped").err()).contains("cancelled");
+            System.setIn(new ByteArrayInputStream("y\n".getBytes(UTF_8)));
+            assertThat(cluster.run(0, "drop", "dropped", "--prefix", "a").printed())
+                    .contains("1 ordinary, 0 strong");
+        } finally {
+            System.setIn(in);
+        }
+        assertThat(cluster.run(0, "drop", "dropped", "--prefix", "", "--yes").status())
+                .isEqualTo(2);
+        assertThat(cluster.api(0).properties("dropped").path("w").asText()).isEqualTo("3");
+
+        assertThat(cluster.run(0, "drop", "dropped", "--yes").printed())
+                .contains("1 ordinary, 1 strong");
+
+        assertThat(cluster.api(0).properties("dropped").path("w").asText()).isEqualTo("quorum");
+        assertThat(cluster.run(0, "export", "dropped").printed()).isEmpty();
+        Ended failed = cluster.run(0, "batch", requests, "--w", "9");
+        assertThat(failed.status()).isEqualTo(1);
+        assertThat(failed.err()).contains("2 of 3 requests");
     }
 }

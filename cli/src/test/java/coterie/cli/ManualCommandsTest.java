@@ -95,6 +95,11 @@ class ManualCommandsTest {
     }
 
     @Test
+    void batchesRunAsTheyAreWritten() throws Exception {
+        follow("docs/batches.md");
+    }
+
+    @Test
     void theCutOfTheNetworkGoesAsItIsWritten() throws Exception {
         follow("docs/consistency.md");
     }

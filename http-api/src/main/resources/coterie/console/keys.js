@@ -1,6 +1,6 @@
 // Buckets with their properties, their keys by prefix, and the open key. The URL names the bucket and the key.
 /** @import {Bucket, View} from "./types.js" @import {Held} from "./values.js" */
-import { json, pathOf, query } from "./api.js";
+import { json, may, pathOf, query } from "./api.js";
 import { card, field, h, latest, note, show, table } from "./dom.js";
 import { editor } from "./editor.js";
 import { read } from "./values.js";
@@ -148,7 +148,42 @@ export function keysView() {
     show(
       keys,
       rows.length > 0 ? table("Keys", ["Key", "Size", "Last modified"], cells) : note("No keys."),
-      next !== undefined && h("p", {}, h("button", { onclick: () => list(rows, next) }, "More keys")),
+      rows.length > 0 &&
+        h(
+          "p",
+          { class: "row" },
+          next !== undefined && h("button", { onclick: () => list(rows, next) }, "More keys"),
+          may("write", bucket.name) && h("button", { class: "danger", onclick: () => drop(bucket) }, "Drop these keys"),
+        ),
+    );
+  }
+
+  /** Deletes every key with the typed prefix, also those on later pages. @param {Bucket} bucket */
+  function drop(bucket) {
+    const start = prefix.value;
+    const which = start ? `every key that starts with '${start}'` : "every key";
+    if (!confirm(`Delete ${which} in ${bucket.name}${bucket.strong ? " (strong)" : ""}? This cannot be undone.`))
+      return;
+    listed = undefined;
+    listing(
+      async () => {
+        let deleted = 0;
+        /** @type {string | undefined} */
+        let after;
+        do {
+          show(keys, note(`Deleting. ${count(deleted, "key")} so far.`));
+          const selection = query({ ...(start ? { prefix: start } : { all: "true" }), ...(after && { after }) });
+          /** @type {{deleted: number, next?: string}} */
+          const page = await json(`${pathOf(bucket)}?${selection}`, { method: "DELETE" });
+          deleted += page.deleted;
+          after = page.next;
+        } while (after !== undefined);
+        return deleted;
+      },
+      (deleted) => {
+        show(keys, note(`Deleted ${count(deleted, "key")}.`));
+        open(chosen(), openKey);
+      },
     );
   }
 
