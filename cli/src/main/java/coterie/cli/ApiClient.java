@@ -120,6 +120,7 @@ final class ApiClient {
      * @param context the {@code Coterie-Context} header, or null
      * @param tag the {@code ETag} header, or null
      * @param contentType the type of the body, or null
+     * @param expires the {@code Coterie-Expires} header, or null
      */
     @SuppressWarnings("ArrayRecordComponent") // compared by nobody
     record ApiResponse(
@@ -127,6 +128,7 @@ final class ApiClient {
             @Nullable String context,
             @Nullable String tag,
             @Nullable String contentType,
+            @Nullable String expires,
             byte[] body) {
 
         /**
@@ -241,6 +243,7 @@ final class ApiClient {
                     response.header("Coterie-Context"),
                     response.header("ETag"),
                     response.header("Content-Type"),
+                    response.header("Coterie-Expires"),
                     response.body());
         } catch (CoterieException e) {
             throw new UnreachableException(e);

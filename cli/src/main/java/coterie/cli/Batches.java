@@ -48,7 +48,7 @@ final class Batches {
                             .toString()
                             .getBytes(StandardCharsets.UTF_8);
             return ProblemException.of(
-                    new ApiClient.ApiResponse(status, null, null, null, document));
+                    new ApiClient.ApiResponse(status, null, null, null, null, document));
         }
 
         /** The object document of a read, which is the line without its first field. */
@@ -94,7 +94,8 @@ final class Batches {
             }
             if (value != null && value.bytes() != null) {
                 json.writeStringField("contentType", value.contentType());
-                json.writeBinaryField("base64", value.bytes());
+                if (!value.expiry().isEmpty()) { json.writeStringField(value.expires() ? "expiresAt" : "ttl", value.expiry()); }
+json.writeBinaryField("base64", value.bytes());
             }
             json.writeEndObject();
         } catch (IOException e) {

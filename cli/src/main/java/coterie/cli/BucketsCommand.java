@@ -29,6 +29,7 @@ final class BucketsCommand extends DocumentCommand<BucketsDocument> {
                 .column("W", bucket -> bucket.property("w"))
                 .column("QUORUM", bucket -> bucket.property("quorum"))
                 .column("CONFLICT", bucket -> bucket.property("conflict"))
+                .column("TTL", bucket -> bucket.property("ttl"))
                 .lines()
                 .forEach(console::line);
         if (!document.complete()) {

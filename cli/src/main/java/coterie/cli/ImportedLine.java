@@ -61,10 +61,11 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
             byte[] content = value.bytes();
             if (content != null) {
                 headers.put("Content-Type", value.contentType());
+if (!value.expiry().isEmpty()) { headers.put(value.expires() ? "Coterie-Expires" : "Coterie-TTL", value.expiry()); }
             }
-            return client.request(content == null ? "DELETE" : "PUT", path, headers, content)
-                    .successful()
-                    .context();
+            ApiClient.ApiResponse response = client.request(content == null ? "DELETE" : "PUT", path, headers, content).successful();
+if (content != null && value.expires() && response.expires() == null) { throw ExpiryOptions.ignored(); }
+return response.context();
         }
     }
 
@@ -216,7 +217,7 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
                     bytesOf(key),
                     List.of(
                             new ObjectLine.Restored(
-                                    "application/json", ObjectLine.withoutLayout(bytes), "")));
+                                    "application/json", ObjectLine.withoutLayout(bytes), "", "")));
         }
 
         private byte[] bytesOf(String key) {

@@ -124,6 +124,7 @@ public final class Main implements Runnable {
                         new DevCommand(),
                         new GetCommand(),
                         new PutCommand(),
+                        new TouchCommand(),
                         new DeleteCommand(),
                         new BatchCommand(),
                         new DropCommand(),

@@ -48,13 +48,18 @@ final class ObjectLine {
      *
      * @param writtenAt the write time as documents format it, which sorts chronologically; empty if
      *     unknown
+ * @param expiry a time as documents format it, {@link #NEVER}, or empty for the bucket's default
      */
     @SuppressWarnings("ArrayRecordComponent") // compared by sameAs
-    record Restored(String contentType, byte @Nullable [] bytes, String writtenAt) {
+    record Restored(String contentType, byte @Nullable [] bytes, String writtenAt, String expiry) {
+/** The time to live of a value that does not expire. */
+static final String NEVER = "none";
 
-        boolean sameAs(Restored other) {
+boolean expires() { return !expiry.isEmpty() && !expiry.equals(NEVER); }
+
+boolean sameAs(Restored other) {
             return Arrays.equals(bytes, other.bytes)
-                    && (bytes == null || contentType.equals(other.contentType));
+                    && (bytes == null || (contentType.equals(other.contentType) && (expiry.isEmpty() || other.expiry.isEmpty() || expiry.equals(other.expiry))));
         }
     }
 
@@ -179,6 +184,7 @@ final class ObjectLine {
             throws IOException {
         String contentType = "application/octet-stream";
         String writtenAt = "";
+String expiry = Restored.NEVER;
         byte[] bytes = null;
         String text = null;
         boolean deleted = false;
@@ -188,7 +194,8 @@ final class ObjectLine {
             switch (name) {
                 case "contentType" -> contentType = parser.getText();
                 case "writtenAt" -> writtenAt = parser.getText();
-                case "deleted" -> deleted = value == JsonToken.VALUE_TRUE;
+                case "expiresAt" -> expiry = parser.getText();
+case "deleted" -> deleted = value == JsonToken.VALUE_TRUE;
                 case "text" -> text = parser.getText();
                 case "base64" -> bytes = base64(parser);
                 case "json" -> bytes = EmbeddedValue.json(parser, document, exact);
@@ -201,7 +208,7 @@ final class ObjectLine {
         if (bytes == null && !deleted) {
             throw new IOException("a sibling has none of json, text, base64 and deleted");
         }
-        return new Restored(contentType, deleted ? null : bytes, writtenAt);
+        return new Restored(contentType, deleted ? null : bytes, writtenAt, expiry);
     }
 
     private static byte[] base64(JsonParser parser) throws IOException {

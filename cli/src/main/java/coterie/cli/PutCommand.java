@@ -45,6 +45,8 @@ final class PutCommand implements Subcommand {
     @Option(names = "--json", description = "the same as --content-type application/json")
     private boolean json;
 
+    @Mixin private final ExpiryOptions expiry = new ExpiryOptions();
+
     @Mixin private final StrongOptions strong = new StrongOptions();
 
     @Mixin private final StrongOptions.Condition condition = new StrongOptions.Condition();
@@ -74,8 +76,10 @@ final class PutCommand implements Subcommand {
         KeySpacePath space = strong.space();
         condition.addTo(headers, space);
         fence.addTo(headers);
-        client.client().request("PUT", place.path(space), headers, bytes()).successful();
-        return 0;
+        expiry.addTo(headers);
+        expiry.check(
+                client.client().request("PUT", place.path(space), headers, bytes()).successful());
+return 0;
     }
 
     private byte[] bytes() {

@@ -1,8 +1,11 @@
 package coterie.cli;
 
+import java.util.Objects;
 import coterie.http.keys.ObjectDocument;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
+import coterie.storage.version.Value;
+import java.time.Instant;
 
 /**
  * Converts strong keys to lines in the format of {@code ObjectLine}, so that they can be imported
@@ -19,14 +22,19 @@ final class StrongLine {
      */
     static byte[] of(String bucket, byte[] key, ApiClient.ApiResponse answer) {
         String version = String.valueOf(answer.tag()).replaceAll("^W/|\"", "");
-        Content content = new Content(type(answer), answer.body());
+        String expires = answer.expires();
+        Content content =
+                new Content(
+                        type(answer),
+                        answer.body(),
+                        expires == null ? Value.NEVER : Instant.parse(expires).toEpochMilli());
         return ObjectLine.of(ObjectDocument.toJson(Key.of(bucket, key), version, content));
     }
 
     /** What a read has found, without bytes where that is nothing. */
     static ObjectLine.Restored value(ApiClient.ApiResponse answer) {
         return new ObjectLine.Restored(
-                type(answer), answer.status() == 404 ? null : answer.body(), "");
+                type(answer), answer.status() == 404 ? null : answer.body(), "", Objects.requireNonNullElse(answer.expires(), ObjectLine.Restored.NEVER));
     }
 
     private static String type(ApiClient.ApiResponse answer) {

@@ -105,9 +105,18 @@ class MixedClusterTest {
                 assertAllIsReadFromAll(cluster, 0, 1, 2, 3);
                 assertThat(Ended.of("set", "n1", "n2", "--weight=2", "--url", cluster.url(0)).err())
                         .contains("not-ready", "every remaining member");
+                assertThat(putExpiring(cluster, 0)).isEqualTo(503);
 
+                cluster.tells(2, "--upgrade.hold");
                 restart(cluster, load, 2, null);
                 restart(cluster, load, 1, null);
+                assertThat(putExpiring(cluster, 1)).isEqualTo(503);
+                cluster.tells(2);
+                restart(cluster, load, 2, null);
+                await("expiry is available", () -> putExpiring(cluster, 1) == 204);
+                await(
+                        "the value has expired",
+                        () -> cluster.client(0).get("/v1/kv/expiring/k").status() == 404);
                 assertThat(version(cluster, 1)).isEqualTo(version(cluster, 3));
                 assertThat(cluster.client(1).get("/metrics").body())
                         .asString(UTF_8)
@@ -115,6 +124,11 @@ class MixedClusterTest {
                 assertAllIsReadFromAll(cluster, 0, 1, 2, 3);
                 System.out.println(load.assertGood());
             }
+            cluster.kill(1);
+            cluster.runs(1, released);
+            cluster.launch(1);
+            assertThat(Objects.requireNonNull(cluster.process(1)).line())
+                    .contains("newer than this program");
         }
     }
 
@@ -155,6 +169,16 @@ class MixedClusterTest {
             await("the previous token is revoked", () -> atOldNode.applyAsInt(first) == 401);
             assertThat(atOldNode.applyAsInt(second)).isEqualTo(200);
         }
+    }
+
+    private static int putExpiring(PartitionableCluster cluster, int node) {
+        return cluster.client(node)
+                .request(
+                        "PUT",
+                        "/v1/kv/expiring/k",
+                        Map.of("Coterie-TTL", "1s", "Coterie-W", "all"),
+                        new byte[1])
+                .status();
     }
 
     private static Load load(PartitionableCluster cluster, boolean withStrongKeys) {

@@ -84,6 +84,7 @@ public final class Batch {
         }
         if (value != null) {
             entry.put("contentType", bucket.codec().contentType()).put("base64", value);
+bucket.expiry().addTo(entry);
         }
         items.add(new Item(bucket, key, op.equals("get"), value, (entry + "\n").getBytes(UTF_8)));
         return this;
@@ -111,13 +112,13 @@ public final class Batch {
     public static final class Result {
 
         private final Item item;
-        private final List<byte[]> values;
+        private final List<Versioned<byte[]>> values;
         private final @Nullable String context;
         private final @Nullable CoterieException failure;
 
         Result(
                 Item item,
-                List<byte[]> values,
+                List<Versioned<byte[]>> values,
                 @Nullable String context,
                 @Nullable CoterieException failure) {
             this.item = item;
@@ -152,7 +153,7 @@ public final class Batch {
                                 + "'");
             }
             requireSuccess();
-            return bucket.merged(item.key(), values.stream(), context);
+            return bucket.merged(item.key(), values, context);
         }
 
         private void requireSuccess() {

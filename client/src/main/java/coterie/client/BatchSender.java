@@ -1,5 +1,7 @@
 package coterie.client;
 
+import java.time.Instant;
+import java.util.Optional;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -135,6 +137,7 @@ final class BatchSender {
     private static Result result(Item item, byte[] line) throws IOException {
         int status = 0;
         String context = null;
+Instant expiresAt = null;
         JsonNode problem = null;
         try (JsonParser parser = DocumentCodec.JSON.createParser(line)) {
             parser.nextToken();
@@ -144,7 +147,8 @@ final class BatchSender {
                 switch (name) {
                     case "status" -> status = parser.getIntValue();
                     case "context" -> context = parser.getText();
-                    case "problem" -> problem = parser.readValueAsTree();
+                    case "expiresAt" -> expiresAt = Instant.parse(parser.getText());
+case "problem" -> problem = parser.readValueAsTree();
                     default -> parser.skipChildren();
                 }
             }
@@ -160,15 +164,13 @@ final class BatchSender {
                     null,
                     CoterieException.of(status, problem, item.isRead(), false));
         }
-        return new Result(item, values(item.value(), line), context, null);
+        return new Result(item, values(item.value(), expiresAt, line), context, null);
     }
 
-    private static List<byte[]> values(byte @Nullable [] written, byte[] line) {
+    private static List<Versioned<byte[]>> values(byte @Nullable [] written, @Nullable Instant expiresAt, byte[] line) {
         return written != null
-                ? List.of(written)
-                : DocumentCodec.entries(line).stream()
-                        .flatMap(sibling -> sibling.value().stream())
-                        .toList();
+                ? List.of(new Versioned<>("", Optional.of(written), null, Optional.ofNullable(expiresAt)))
+                : DocumentCodec.entries(line);
     }
 
     /** A request is not retried after a later one for its key has run, since they would swap. */

@@ -1,5 +1,7 @@
 package coterie.client;
 
+import java.time.Duration;
+import java.time.Instant;
 import static coterie.client.BlockingCoterie.await;
 
 import java.util.Optional;
@@ -60,7 +62,19 @@ public final class BlockingBucket<T> {
         return KeyPage.stream(after -> bucket.keys(prefix, after));
     }
 
-    /** The asynchronous bucket. */
+    /** See {@link Bucket#expiring}. */
+public BlockingBucket<T> expiring(Duration ttl) { return bucket.expiring(ttl).blocking(); }
+
+/** See {@link Bucket#expiringAt}. */
+public BlockingBucket<T> expiringAt(Instant time) { return bucket.expiringAt(time).blocking(); }
+
+/** See {@link Bucket#neverExpiring}. */
+public BlockingBucket<T> neverExpiring() { return bucket.neverExpiring().blocking(); }
+
+/** See {@link Bucket#touch}. */
+public Optional<Instant> touch(String key, Duration ttl) { return await(bucket.touch(key, ttl)); }
+
+/** The asynchronous bucket. */
     public Bucket<T> async() {
         return bucket;
     }

@@ -1,5 +1,7 @@
 package coterie.client;
 
+import java.time.Duration;
+import java.time.Instant;
 import static coterie.client.BlockingCoterie.await;
 
 import java.util.List;
@@ -76,7 +78,19 @@ public final class BlockingStrongBucket<T> {
         return bucket.key(key);
     }
 
-    /** The asynchronous bucket. */
+    /** See {@link StrongBucket#expiring}. */
+public BlockingStrongBucket<T> expiring(Duration ttl) { return bucket.expiring(ttl).blocking(); }
+
+/** See {@link StrongBucket#expiringAt}. */
+public BlockingStrongBucket<T> expiringAt(Instant time) { return bucket.expiringAt(time).blocking(); }
+
+/** See {@link StrongBucket#neverExpiring}. */
+public BlockingStrongBucket<T> neverExpiring() { return bucket.neverExpiring().blocking(); }
+
+/** See {@link StrongBucket#touch}. */
+public Optional<Instant> touch(String key, Duration ttl) { return await(bucket.touch(key, ttl)); }
+
+/** The asynchronous bucket. */
     public StrongBucket<T> async() {
         return bucket;
     }

@@ -1,5 +1,8 @@
 package coterie.client;
 
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BinaryOperator;
@@ -20,33 +23,52 @@ public final class Bucket<T> {
     private final String path;
     private final Codec<T> codec;
     private final BinaryOperator<T> merge;
+private final WriteExpiry expiry;
 
-    Bucket(Coterie client, String name, Codec<T> codec, BinaryOperator<T> merge) {
-        this.client = client;
+    Bucket(Coterie client, String name, Codec<T> codec, BinaryOperator<T> merge, WriteExpiry expiry) { this.client = client; this.expiry = expiry;
         this.name = name;
         this.path = "/v1/kv/" + Request.escape(name);
         this.codec = codec;
         this.merge = merge;
     }
 
-    /** Reads a key and merges its siblings. A value wins over a concurrent delete. */
+    /** Returns a view of this bucket whose writes expire after this time, from 1 s to 36,500 days. A write never inherits the expiry of the value that it replaces. */
+public Bucket<T> expiring(Duration ttl) { return with(WriteExpiry.after(ttl)); }
+
+/** Returns a view of this bucket whose writes expire at this time. */
+public Bucket<T> expiringAt(Instant time) { return with(new WriteExpiry(null, time)); }
+
+/** Returns a view of this bucket whose writes do not expire, whatever the bucket's default. */
+public Bucket<T> neverExpiring() { return with(WriteExpiry.NONE); }
+
+private Bucket<T> with(WriteExpiry other) { return new Bucket<>(client, name, codec, merge, other); }
+
+WriteExpiry expiry() { return expiry; }
+
+/** Gives a key's value a new time to live. This is a write, so read the key again before you replace its value. It fails with the code {@code conflict} if the key has siblings.
+ *
+ * @return the new expiry time, or empty if the key has no value */
+public CompletableFuture<Optional<Instant>> touch(String key, Duration ttl) { return WriteExpiry.touch(client, request("PATCH", key), ttl); }
+
+/** Reads a key and merges its siblings. A value wins over a concurrent delete. */
     public CompletableFuture<Versioned<T>> get(String key) {
         return client.send(request("GET", key))
                 .thenApply(response -> merged(key, siblings(response), response.header(CONTEXT)));
     }
 
-    Versioned<T> merged(String key, Stream<byte[]> siblings, @Nullable String context) {
-        return new Versioned<>(key, siblings.map(codec::decode).reduce(merge), context);
+    Versioned<T> merged(String key, List<Versioned<byte[]>> siblings, @Nullable String context) {
+List<Versioned<byte[]>> live = siblings.stream().filter(one -> one.value().isPresent()).toList();
+Optional<Instant> expiresAt = live.stream().map(one -> one.expiresAt().orElse(Instant.MAX)).max(Instant::compareTo).filter(Instant.MAX::isAfter);
+return new Versioned<>(key, live.stream().map(one -> codec.decode(one.value().orElseThrow())).reduce(merge), context, expiresAt);
     }
 
-    private static Stream<byte[]> siblings(Response response) {
+    private static List<Versioned<byte[]>> siblings(Response response) {
         if (response.isAbsent()) {
-            return Stream.empty();
+            return List.of();
         }
         byte[] body = response.successful().body();
         return response.status() == 300
-                ? DocumentCodec.entries(body).stream().flatMap(sibling -> sibling.value().stream())
-                : Stream.of(body);
+                ? DocumentCodec.entries(body) : List.of(new Versioned<>("", Optional.of(body), null, WriteExpiry.of(response)));
     }
 
     /**
@@ -60,14 +82,13 @@ public final class Bucket<T> {
     /** Replaces what was seen, and nothing else. */
     public CompletableFuture<Versioned<T>> put(Versioned<T> seen, T value) {
         return client.send(
-                        request("PUT", seen.key())
+                        expiry.addTo(request("PUT", seen.key()))
                                 .with(CONTEXT, seen.version())
                                 .withBody(codec.contentType(), codec.encode(value)))
                 .thenApply(response ->
                         new Versioned<>(
                                 seen.key(),
-                                Optional.of(value),
-                                response.successful().header(CONTEXT)));
+                                Optional.of(value), response.header(CONTEXT), expiry.confirmedBy(response)));
     }
 
     /** Writes without a read. The value becomes a sibling of any existing one. */

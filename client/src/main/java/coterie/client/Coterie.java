@@ -239,12 +239,12 @@ public final class Coterie implements AutoCloseable {
      *     however often
      */
     public <T> Bucket<T> bucket(String name, Codec<T> codec, BinaryOperator<T> merge) {
-        return new Bucket<>(this, name, codec, merge);
+        return new Bucket<>(this, name, codec, merge, WriteExpiry.OF_BUCKET);
     }
 
     /** A bucket's strong keys. */
     public <T> StrongBucket<T> strongBucket(String name, Codec<T> codec) {
-        return new StrongBucket<>(forStrongKeys(), name, codec);
+        return new StrongBucket<>(forStrongKeys(), name, codec, WriteExpiry.OF_BUCKET);
     }
 
     /** Resets a bucket's properties to the defaults. Its keys stay. */

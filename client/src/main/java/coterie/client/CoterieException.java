@@ -85,7 +85,7 @@ public final class CoterieException extends RuntimeException {
 
     /**
      * The problem code, such as {@code precondition-failed}, or one of the client's own: {@code
-     * unreachable}, {@code closed} or {@code interrupted}.
+     * unreachable}, {@code closed}, {@code unsupported} or {@code interrupted}.
      */
     public String code() {
         return code;

@@ -1,5 +1,6 @@
 package coterie.client;
 
+import java.time.Instant;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonFactory;
@@ -67,12 +68,14 @@ final class DocumentCodec {
         byte[] value = null;
         String version = null;
         String type = "";
+Instant expiresAt = null;
         while (parser.nextToken() == JsonToken.FIELD_NAME) {
             String name = parser.currentName();
             parser.nextToken();
             switch (name) {
                 case "version" -> version = parser.getText();
-                case "contentType" -> type = parser.getText();
+                case "expiresAt" -> expiresAt = Instant.parse(parser.getText());
+case "contentType" -> type = parser.getText();
                 case "base64" -> value = parser.getBinaryValue();
                 case "text" -> {
                     Matcher charset = CHARSET.matcher(type);
@@ -87,7 +90,7 @@ final class DocumentCodec {
                 default -> parser.skipChildren();
             }
         }
-        return new Versioned<>("", Optional.ofNullable(value), version);
+        return new Versioned<>("", Optional.ofNullable(value), version, Optional.ofNullable(expiresAt));
     }
 
     /** With the blanks around it, which are the value's. */

@@ -1,5 +1,7 @@
 package coterie.client;
 
+import java.time.Duration;
+import java.time.Instant;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -24,15 +26,33 @@ public final class StrongBucket<T> {
     private final String name;
     private final String path;
     private final Codec<T> codec;
+private final WriteExpiry expiry;
 
-    StrongBucket(Coterie client, String name, Codec<T> codec) {
-        this.client = client;
+    StrongBucket(Coterie client, String name, Codec<T> codec, WriteExpiry expiry) { this.client = client; this.expiry = expiry;
         this.name = name;
         this.path = "/v1/strong/" + Request.escape(name);
         this.codec = codec;
     }
 
-    /** Reads a key. */
+    /** Returns a view of this bucket whose writes expire after this time, from 1 s to 36,500 days. A write never inherits the expiry of the value that it replaces. */
+public StrongBucket<T> expiring(Duration ttl) { return with(WriteExpiry.after(ttl)); }
+
+/** Returns a view of this bucket whose writes expire at this time. */
+public StrongBucket<T> expiringAt(Instant time) { return with(new WriteExpiry(null, time)); }
+
+/** Returns a view of this bucket whose writes do not expire, whatever the bucket's default. */
+public StrongBucket<T> neverExpiring() { return with(WriteExpiry.NONE); }
+
+private StrongBucket<T> with(WriteExpiry other) { return new StrongBucket<>(client, name, codec, other); }
+
+WriteExpiry expiry() { return expiry; }
+
+/** Gives a key's value a new time to live, and a new version.
+ *
+ * @return the new expiry time, or empty if the key has no value */
+public CompletableFuture<Optional<Instant>> touch(String key, Duration ttl) { return WriteExpiry.touch(client, request("PATCH", key), ttl); }
+
+/** Reads a key. */
     public CompletableFuture<Versioned<T>> get(String key) {
         return client.send(request("GET", key))
                 .thenApply(response ->
@@ -40,8 +60,7 @@ public final class StrongBucket<T> {
                                 key,
                                 response.isAbsent()
                                         ? null
-                                        : codec.decode(response.successful().body()),
-                                response));
+                                        : codec.decode(response.successful().body()), response, WriteExpiry.of(response)));
     }
 
     /** Reads the keys at one moment; the list is in their order. */
@@ -53,7 +72,7 @@ public final class StrongBucket<T> {
                                         new Versioned<>(
                                                 one.key(),
                                                 one.value().map(codec::decode),
-                                                one.version()))
+                                                one.version(), one.expiresAt()))
                                 .collect(Collectors.toCollection(ArrayList::new)));
     }
 
@@ -70,7 +89,7 @@ public final class StrongBucket<T> {
                             DocumentCodec.entries(response.successful().body())) {
                         all.add(
                                 new Versioned<>(
-                                        keys.get(all.size()).key(), one.value(), one.version()));
+                                        keys.get(all.size()).key(), one.value(), one.version(), one.expiresAt()));
                     }
                     return all;
                 });
@@ -155,17 +174,17 @@ public final class StrongBucket<T> {
         Request whole =
                 request.method().equals("DELETE")
                         ? request
-                        : request.withBody(
+                        : expiry.addTo(request).withBody(
                                 codec.contentType(), codec.encode(Objects.requireNonNull(value)));
         return client.send(whole.with("Coterie-Request-Id", UUID.randomUUID().toString()))
-                .thenApply(response -> versioned(key, value, response.successful()));
+                .thenApply(response -> versioned(key, value, response.successful(), value == null ? Optional.empty() : expiry.confirmedBy(response)));
     }
 
-    private Versioned<T> versioned(String key, @Nullable T value, Response response) {
+    private Versioned<T> versioned(String key, @Nullable T value, Response response, Optional<Instant> expiresAt) {
         // A proxy may have put W/ before the tag.
         String tag = response.header("ETag");
         return new Versioned<>(
-                key, Optional.ofNullable(value), tag == null ? null : tag.replaceAll("^W/|\"", ""));
+                key, Optional.ofNullable(value), tag == null ? null : tag.replaceAll("^W/|\"", ""), expiresAt);
     }
 
     private Request request(String method, String key) {

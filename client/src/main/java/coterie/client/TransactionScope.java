@@ -16,6 +16,10 @@ public final class TransactionScope {
 
     private final Map<StrongKey<?>, Versioned<byte[]>> read = new LinkedHashMap<>();
     private final Map<StrongKey<?>, Optional<byte[]>> written = new HashMap<>();
+
+/** The view through which each key was written. Equal keys may differ in their expiry. */
+private final Map<StrongKey<?>, StrongBucket<?>> views = new HashMap<>();
+
     private boolean isOpen = true;
 
     private TransactionScope(List<? extends StrongKey<?>> keys, List<Versioned<byte[]>> snapshot) {
@@ -44,6 +48,7 @@ public final class TransactionScope {
     public <T> void put(StrongKey<T> key, T value) {
         var unused = seen(key);
         written.put(key, Optional.of(key.bucket().codec().encode(value)));
+views.put(key, key.bucket());
     }
 
     /** Deletes the key. */
@@ -72,7 +77,7 @@ public final class TransactionScope {
         Transaction transaction = client.transaction();
         read.forEach((key, seen) -> {
             if (written.containsKey(key)) {
-                transaction.write(key.bucket(), seen, written.get(key).orElse(null));
+                transaction.write(views.getOrDefault(key, key.bucket()), seen, written.get(key).orElse(null));
             } else {
                 transaction.entry(key.bucket(), seen);
             }

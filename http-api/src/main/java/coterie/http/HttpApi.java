@@ -7,6 +7,7 @@ import coterie.http.admin.NodeStatus;
 import coterie.http.admin.RepairStatus;
 import coterie.http.edge.AccessPolicy;
 import coterie.http.edge.ClientLimits;
+import coterie.http.edge.Expiry;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpEdge;
 import coterie.http.edge.ReadinessGate;
@@ -40,7 +41,9 @@ public final class HttpApi {
                     RequestHeaders.CONSISTENCY,
                     RequestHeaders.SESSION,
                     StrongHeaders.REQUEST_ID,
-                    StrongHeaders.FENCE);
+                    StrongHeaders.FENCE,
+                    Expiry.TTL,
+                    Expiry.EXPIRES);
 
     private HttpApi() {}
 

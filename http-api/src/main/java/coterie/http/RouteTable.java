@@ -37,6 +37,7 @@ import coterie.http.admin.StrongGauges;
 import coterie.http.admin.TokenRoutes;
 import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.ApiOperation;
+import coterie.http.edge.Expiry;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ReadinessGate;
@@ -105,7 +106,8 @@ final class RouteTable {
         routes.at(
                 "/v1/kv/{bucket}/{key}",
                 reads(ApiOperation.GET, whileOpen(keys::get)),
-                on(PUT, ApiOperation.PUT, whileOpen(keys::put)),
+                on(PUT, ApiOperation.PUT, withExpiry(keys::put)),
+                on(PATCH, ApiOperation.PUT, withExpiry(keys::touch)),
                 on(DELETE, ApiOperation.DELETE, whileOpen(keys::delete)));
         routes.at("/v1/siblings/{bucket}/{key}", on(GET, ApiOperation.GET, whileOpen(keys::get)));
         routes.at(
@@ -123,11 +125,17 @@ final class RouteTable {
                 new StrongAdmission(admission, new FencingTokenValidator(parts.strong()));
         StrongRoutes strong =
                 new StrongRoutes(
-                        parts.strong(), list, meter, fenced, new ContentReader(valueBytes));
+                        parts.strong(),
+                        parts.cluster(),
+                        list,
+                        meter,
+                        fenced,
+                        new ContentReader(valueBytes));
         routes.at(
                 "/v1/strong/{bucket}/{key}",
                 reads(STRONG_GET, whileOpen(strong::get)),
-                on(PUT, STRONG_PUT, whileOpen(strong::put)),
+                on(PUT, STRONG_PUT, withExpiry(strong::put)),
+                on(PATCH, STRONG_PUT, withExpiry(strong::touch)),
                 on(DELETE, STRONG_DELETE, whileOpen(strong::delete)));
         routes.at(
                 "/v1/strong/{bucket}",
@@ -135,7 +143,7 @@ final class RouteTable {
                 on(DELETE, ApiOperation.PREFIX_DELETE, whileOpen(prefixes::deleteStrong)));
 
         TransactionRoutes several =
-                new TransactionRoutes(parts.strong(), meter, fenced, valueBytes);
+                new TransactionRoutes(parts.strong(), parts.cluster(), meter, fenced, valueBytes);
         routes.at("/v1/transactions/{id}", on(PUT, TRANSACTION, whileOpen(several::transact)));
         routes.at("/v1/snapshot", on(POST, SNAPSHOT, whileOpen(several::snapshot)));
 
@@ -252,6 +260,14 @@ final class RouteTable {
     }
 
     private RouterBuilder.Endpoint whileOpen(RouterBuilder.Endpoint endpoint) {
+        return withExpiry((exchange, target) -> {
+            Expiry.reject(exchange.headers());
+            endpoint.serve(exchange, target);
+        });
+    }
+
+    /** As {@link #whileOpen}, for an endpoint that reads the expiry headers. */
+    private RouterBuilder.Endpoint withExpiry(RouterBuilder.Endpoint endpoint) {
         ReadinessGate gate = parts.gate();
         return (exchange, target) -> {
             String closed = gate.closedBecause();

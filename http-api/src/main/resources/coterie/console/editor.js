@@ -132,6 +132,7 @@ export function editor(bucket, key, first, changed) {
           value.type,
           value.bytes && bytes(value.bytes.length),
           value.writtenAt && new Date(value.writtenAt).toLocaleString(),
+          value.expiresAt && `expires ${new Date(value.expiresAt).toLocaleString()}`,
         ]
           .filter(Boolean)
           .join(" · "),

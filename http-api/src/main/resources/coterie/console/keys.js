@@ -18,8 +18,8 @@ const link = (bucket, key) =>
 /** @param {Bucket} bucket */
 function describe({ strong, properties }) {
   if (strong || !properties) return "linearizable";
-  const { n, r, w, quorum, conflict } = properties;
-  return `N = ${n}, R = ${r}, W = ${w}, ${quorum}, ${conflict}`;
+  const { n, r, w, quorum, conflict, ttl } = properties;
+  return `N = ${n}, R = ${r}, W = ${w}, ${quorum}, ${conflict}${ttl ? `, TTL ${ttl}` : ""}`;
 }
 
 /** @param {Held} held */

@@ -10,6 +10,7 @@ import { call, pathOf, problemOf, send } from "./api.js";
  * @property {boolean} [recoded] whether it was stored in another charset, so that its bytes are not those stored
  * @property {string} [dot]
  * @property {string} [writtenAt]
+ * @property {string} [expiresAt]
  */
 
 /**
@@ -66,9 +67,12 @@ function embeddedJson(document) {
 /** @param {string} document @returns {Value[]} */
 function siblingsOf(document) {
   const embedded = embeddedJson(document);
-  /** @type {{dot: string, writtenAt: string, contentType: string, deleted?: true, text?: string, base64?: string}[]} */
+  /**
+   * @type {{dot: string, writtenAt: string, expiresAt?: string, contentType: string, deleted?: true, text?: string,
+   *   base64?: string}[]}
+   */
   const siblings = JSON.parse(document).siblings;
-  return siblings.map(({ dot, writtenAt, contentType, deleted, text, base64 }) => {
+  return siblings.map(({ dot, writtenAt, expiresAt, contentType, deleted, text, base64 }) => {
     if (deleted) return { dot, writtenAt, type: "", bytes: null, text: null };
     const value =
       base64 === undefined
@@ -80,6 +84,7 @@ function siblingsOf(document) {
     return {
       dot,
       writtenAt,
+      expiresAt,
       ...value,
       recoded: base64 === undefined && /charset=(?!"?(utf-8|us-ascii))/i.test(contentType),
     };
@@ -93,6 +98,7 @@ export async function heldOf(bucket, answer) {
   if (answer.status >= 400) throw await problemOf(answer);
   if (!bucket.strong) return { values: siblingsOf(await answer.text()), context, version: null };
   const value = ofBytes(answer.headers.get("Content-Type") ?? "", new Uint8Array(await answer.arrayBuffer()));
+  value.expiresAt = answer.headers.get("Coterie-Expires") ?? undefined;
   // A proxy that compresses the response puts W/ before the tag.
   return { values: [value], context, version: answer.headers.get("ETag")?.replace(/^W\//, "") ?? null };
 }
@@ -103,12 +109,18 @@ export const read = async (bucket, key) =>
 
 /**
  * Writes in the place of what was seen, and of nothing else: what came meanwhile stays as a sibling, or makes a strong
- * key refuse.
+ * key refuse. An edit keeps the expiry, and a merge takes the latest one.
  * @param {Bucket} bucket @param {string} key @param {Held} seen @param {?Value} value null deletes
  */
 export function write(bucket, key, seen, value) {
   /** @type {Record<string, string>} */
   const headers = value?.bytes ? { "Content-Type": value.type } : {};
+  const replaced = value?.dot ? [value] : seen.values.filter((one) => one.bytes);
+  if (value?.bytes && replaced.length > 0) {
+    const times = replaced.flatMap((one) => one.expiresAt ?? []).sort();
+    const latest = times[replaced.length - 1];
+    headers[latest ? "Coterie-Expires" : "Coterie-TTL"] = latest ?? "none";
+  }
   if (seen.context) headers["Coterie-Context"] = seen.context;
   if (bucket.strong) headers[seen.version ? "If-Match" : "If-None-Match"] = seen.version ?? "*";
   return call(pathOf(bucket, key), {

@@ -80,6 +80,8 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
     /** How long a write takes its caller. */
     public volatile long writeNanos;
 
+    public volatile long clusterMillis = Value.NO_TIME;
+
     private ClusterMetadata agreed;
     private @Nullable ClusterMetadata ahead;
 
@@ -215,6 +217,11 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
                                 page, page.size() < keys.size() ? page.getLast() : null);
         nextList = null;
         elsewhere(() -> listener.accept(outcome));
+    }
+
+    @Override
+    public long clusterMillis() {
+        return clusterMillis;
     }
 
     @Override

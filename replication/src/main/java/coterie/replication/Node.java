@@ -44,6 +44,7 @@ import coterie.replication.repair.ScrubStatus;
 import coterie.replication.rollback.RollbackGuard;
 import coterie.replication.rollback.RollbackInputs;
 import coterie.replication.shard.BackgroundBudget;
+import coterie.replication.shard.ClusterClock;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.NodePort;
 import coterie.replication.shard.NodeSettings;
@@ -90,6 +91,7 @@ public final class Node
     private final List<Shard> shards;
     private final Shard first;
     private final AntiEntropyTimer rounds;
+    private final ClusterClock clock;
     private final HintAges hintAges = new HintAges();
     private final LocalDiskId disk;
     private final Reachability reachability;
@@ -141,6 +143,7 @@ public final class Node
         this.settings = settings;
         this.heldRecords = RecordMemoryUsage.ofShards(parts.size(), settings.heldBytes());
         this.shardMap = new ShardMap(parts.size());
+        this.clock = new ClusterClock(parts.getFirst().environment()::nanos);
         this.shards = new ArrayList<>(parts.size());
         for (ShardParts part : parts) {
             shards.add(shard(part, agreed, shards.size()));
@@ -471,6 +474,21 @@ public final class Node
     @Override
     public void fetchRing(NodeId from) {
         tell(metadataLog, role -> role.catchUp(from));
+    }
+
+    @Override
+    public ClusterClock clock() {
+        return clock;
+    }
+
+    @Override
+    public long clusterMillis() {
+        return clock.requireMillis();
+    }
+
+    /** How long the oldest expired value has been due to be freed, or 0. */
+    public long overdueExpiryMillis() {
+        return shards.stream().mapToLong(Shard::overdueExpiryMillis).max().orElse(0);
     }
 
     @Override

@@ -21,6 +21,7 @@ import coterie.replication.replica.Replica;
 import coterie.replication.report.Reporting;
 import coterie.replication.request.Coordinator;
 import coterie.replication.shard.Event;
+import coterie.replication.shard.ExpiryLoop;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.shard.ShardParts;
 import coterie.replication.strong.StrongShard;
@@ -49,6 +50,7 @@ public final class Shard {
     private final TombstoneCollector tombstones;
     private final RepairResponder partner;
     private final Scrub scrub;
+    private final ExpiryLoop expiry;
     private final Transfers transfers;
     private final Reporting reporting;
 
@@ -73,6 +75,7 @@ public final class Shard {
         this.tombstones = new TombstoneCollector(context, antiEntropy, forgotten, partitions);
         this.partner = new RepairResponder(repair, antiEntropy, tombstones);
         this.scrub = new Scrub(context, completeness, partitions);
+        this.expiry = ExpiryLoop.ofRecords(context);
         this.transfers = new Transfers(repair, partitions);
         this.reporting = new Reporting(context, parts.mailbox());
     }
@@ -85,6 +88,7 @@ public final class Shard {
         tombstones.start();
         scrub.start();
         transfers.start();
+        expiry.startIfUpgraded();
     }
 
     /**
@@ -104,6 +108,7 @@ public final class Shard {
             fence.ringChanged();
             hintDelivery.ringChanged();
         }
+        expiry.startIfUpgraded();
     }
 
     /** Takes another node's request: serves it, now or later, or rejects it. */
@@ -183,6 +188,10 @@ public final class Shard {
 
     Reporting reporting() {
         return reporting;
+    }
+
+    long overdueExpiryMillis() {
+        return Math.max(expiry.overdueMillis(), strong.overdueExpiryMillis());
     }
 
     Scrub scrub() {

@@ -4,6 +4,7 @@ import coterie.replication.cluster.MetadataLog;
 import coterie.replication.cluster.RingPort;
 import coterie.replication.message.TransferStatus;
 import coterie.replication.rollback.RollbackPort;
+import coterie.replication.shard.ClusterClock;
 import coterie.replication.shard.Event;
 import coterie.ring.Epoch;
 import coterie.ring.MemberState;
@@ -53,6 +54,11 @@ final class ShardGroup implements RingPort, RollbackPort {
     @Override
     public boolean isReachable(NodeId member) {
         return node.isReachable(member);
+    }
+
+    @Override
+    public ClusterClock clock() {
+        return node.clock();
     }
 
     @Override

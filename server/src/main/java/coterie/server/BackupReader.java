@@ -43,6 +43,10 @@ public final class BackupReader {
 
     private final List<BackupFile> backups;
     private final ClusterMetadata agreed;
+
+    /** Values that have expired when the export starts are left out. */
+    private final long nowMillis = System.currentTimeMillis();
+
     private final Map<Key, Siblings> hints = new HashMap<>();
     private final Set<Version> committed = new HashSet<>();
 
@@ -181,9 +185,10 @@ public final class BackupReader {
 
     private void visit(Key key, Siblings siblings, Visitor visitor) throws IOException {
         Siblings shown =
-                agreed.bucket(key.bucket()).conflict() == BucketProperties.Conflict.LAST_WRITE_WINS
-                        ? siblings.lastWrittenAlone()
-                        : siblings;
+                siblings.visibleAt(
+                        nowMillis,
+                        agreed.bucket(key.bucket()).conflict()
+                                == BucketProperties.Conflict.LAST_WRITE_WINS);
         if (!shown.isAbsent()) {
             visitor.ordinary(key, shown);
         }
@@ -213,7 +218,7 @@ public final class BackupReader {
             RegisterState resolved =
                     state.resolved(intent != null && committed.contains(intent.attempt()));
             Content content = resolved.content();
-            if (content != null) {
+            if (content != null && !content.isExpiredAt(nowMillis)) {
                 visitor.strong(key, String.valueOf(resolved.version()), content);
             }
         }

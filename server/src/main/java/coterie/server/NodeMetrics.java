@@ -1,8 +1,10 @@
 package coterie.server;
 
+import coterie.replication.Node;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.EventListener;
 import coterie.replication.vertx.PeerTransport;
+import coterie.storage.version.Value;
 import coterie.telemetry.Meters;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
@@ -107,6 +109,27 @@ final class NodeMetrics implements EventListener {
                 "coterie.peer.connections",
                 "Connections to peers that passed the handshake",
                 () -> transport.statistics().outgoingConnections());
+    }
+
+    static void showExpiry(Node node, MeterRegistry registry) {
+        Meters meters = new Meters(registry);
+        meters.gauge(
+                "coterie.expiry.overdue.seconds",
+                "How long the oldest expired value has been due to be freed",
+                () -> node.overdueExpiryMillis() / 1e3);
+        meters.gauge(
+                "coterie.clock.offset.seconds",
+                "Wall clock minus cluster time; NaN without cluster time",
+                () -> {
+                    long millis = node.clock().millis();
+                    return millis == Value.NO_TIME
+                            ? Double.NaN
+                            : (System.currentTimeMillis() - millis) / 1e3;
+                });
+        meters.gauge(
+                "coterie.clock.age.seconds",
+                "Time since the leader last granted cluster time; NaN if it never did",
+                node.clock()::ageSeconds);
     }
 
     /**

@@ -5,6 +5,7 @@ import coterie.replication.Node;
 import coterie.replication.vertx.PeerStatus;
 import coterie.replication.vertx.PeerTransport;
 import coterie.replication.vertx.RejectionReason;
+import coterie.storage.version.Value;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -117,10 +118,15 @@ final class Readiness {
         long now = transport.shards().getFirst().environment().nanos();
         // A fresh node knows that it has forgotten nothing once it has asked all others. It has no
         // lease before the cluster has begun to agree, which takes all founders, nor needs one.
-        boolean isComplete = all && node.hasLease(now) && node.isVerified();
+        boolean isComplete = all && node.hasLease(now) && node.isVerified() && mayExpireValues();
         boolean lacksAbsentAlone =
                 known && !all && node.mayServeStrict(now) && hasWaited(ABSENT_TIMEOUT);
         boolean waitsForLease = isMajority && !node.mayServeStrict(now);
         return isComplete || lacksAbsentAlone || hasWaited(waitsForLease ? LEASE_TIMEOUT : TIMEOUT);
+    }
+
+    /** True also while the upgrade cannot become final, because waiting would not help then. */
+    private boolean mayExpireValues() {
+        return node.clusterMillis() != Value.NO_TIME || !node.mayUseNewestFormat(List.of());
     }
 }

@@ -124,6 +124,7 @@ public final class Server {
                         host.farewell());
         this.readiness = new Readiness(node, transport, gate, farewells, beginning.bootstraps());
         NodeMetrics.show(transport, registry);
+        NodeMetrics.showExpiry(node, registry);
         this.collections = NodeMetrics.showProcess(registry);
         security.show(registry);
         this.spans = Spans.of(settings.telemetry(), identity.id());

@@ -31,4 +31,7 @@ public interface Cells {
 
     /** Leaves nothing under a key, nor in a listing. */
     void remove(Key key);
+
+    /** Moves the key's row in the expiry index. {@code Value.NEVER} stands for no row. */
+    void moveExpiry(Key key, long fromMillis, long toMillis);
 }

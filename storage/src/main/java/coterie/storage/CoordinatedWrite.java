@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  *     gets a later timestamp than all of them
  * @param forgotten the context entries that all replicas have pruned but that the client may still
  *     send; they are ignored unless the record contains them again
+ * @param clusterMillis the cluster time, or {@link Value#NO_TIME}. Siblings that have expired by
+ *     then are dropped, so that they do not fill the key
  */
 public record CoordinatedWrite(
         @Nullable CausalContext seen,
@@ -33,7 +35,8 @@ public record CoordinatedWrite(
         int copies,
         SiblingLimits limits,
         boolean lastWriteWins,
-        CausalContext forgotten)
+        CausalContext forgotten,
+        long clusterMillis)
         implements Update {
 
     /**
@@ -50,7 +53,15 @@ public record CoordinatedWrite(
             int copies,
             SiblingLimits limits,
             boolean lastWriteWins) {
-        this(seen, value, writtenAtMillis, copies, limits, lastWriteWins, CausalContext.EMPTY);
+        this(
+                seen,
+                value,
+                writtenAtMillis,
+                copies,
+                limits,
+                lastWriteWins,
+                CausalContext.EMPTY,
+                Value.NO_TIME);
     }
 
     /** One that supersedes what its client has seen. */
@@ -65,7 +76,7 @@ public record CoordinatedWrite(
 
     @Override
     public Change apply(RecordLookup held, DotSource dots) {
-        Siblings before = held.siblings();
+        Siblings before = held.siblings().withoutExpired(clusterMillis);
         CausalContext covered = coveredOf(before);
         if (covered.greatestCounterOf(dots.incarnation()) > dots.last()) {
             return new Change.UnknownDots(dots.last());
@@ -75,7 +86,7 @@ public record CoordinatedWrite(
             return rejection;
         }
         Dot dot = freshDot(held, dots);
-        Siblings after = before.write(covered, new Sibling(dot, timeAfter(before), value));
+        Siblings after = before.write(covered, new Sibling(dot, timeAfter(held.siblings()), value));
         boolean sawAll = after.values().size() == 1;
         CausalContext answer = sawAll ? after.context() : bounded(covered, dot);
         int most =

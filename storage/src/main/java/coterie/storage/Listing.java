@@ -2,6 +2,7 @@ package coterie.storage;
 
 import coterie.ring.PartitionId;
 import coterie.storage.version.Siblings;
+import coterie.storage.version.Value;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  *     deleted keys
  * @param lastWriteWins whether a key counts as deleted if its last write was a delete, even if it
  *     has a live sibling
+ * @param nowMillis values that have expired by this time count as deleted
  */
 @SuppressWarnings("ArrayRecordComponent") // a request, compared by nobody
 public record Listing(
@@ -24,7 +26,8 @@ public record Listing(
         byte[] prefix,
         byte @Nullable [] after,
         int limit,
-        boolean lastWriteWins)
+        boolean lastWriteWins,
+        long nowMillis)
         implements TableScan<Page<byte[], byte[]>> {
 
     /** One of a bucket that keeps siblings. */
@@ -34,11 +37,11 @@ public record Listing(
             byte[] prefix,
             byte @Nullable [] after,
             int limit) {
-        this(partition, bucket, prefix, after, limit, false);
+        this(partition, bucket, prefix, after, limit, false, Value.NO_TIME);
     }
 
     /** Whether a reader would find the key. */
     public boolean isLive(Siblings siblings) {
-        return !(lastWriteWins ? siblings.lastWrittenAlone() : siblings).isAbsent();
+        return !siblings.visibleAt(nowMillis, lastWriteWins).isAbsent();
     }
 }

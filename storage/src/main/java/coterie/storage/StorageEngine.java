@@ -79,6 +79,9 @@ public interface StorageEngine {
     /** Reads the next page of a table. */
     <P> void scan(TableScan<P> scan, Consumer<@Nullable P> listener);
 
+    /** False only if the expiry index is empty, so that it need not be scanned. */
+    boolean hasExpiries();
+
     /**
      * The durable hints of each target that has any, sorted by target; kept in memory. From any
      * thread.

@@ -13,6 +13,7 @@ public sealed interface Update
         permits CoordinatedWrite,
                 Merge,
                 Purge,
+                FreeExpired,
                 DropRecord,
                 StoreHint,
                 StoreWriteAsHint,

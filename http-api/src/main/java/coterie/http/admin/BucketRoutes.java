@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.http.edge.BodyReader;
+import coterie.http.edge.Expiry;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Json;
@@ -18,6 +19,7 @@ import coterie.replication.api.Quorum;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.cluster.ClusterView;
 import coterie.storage.StoredRecord;
+import coterie.text.Quantities;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +36,7 @@ public final class BucketRoutes {
 
     private static final String EARLIER_N = "Coterie-Earlier-N";
     private static final String PATH = "/v1/buckets/";
-    private static final List<String> MEMBERS = List.of("n", "r", "w", "quorum", "conflict");
+    private static final List<String> MEMBERS = List.of("n", "r", "w", "quorum", "conflict", "ttl");
 
     private final ClusterView cluster;
     private final MetadataProposer proposals;
@@ -67,6 +69,9 @@ public final class BucketRoutes {
         document.put("w", count(properties.w()));
         document.put("quorum", Json.label(properties.kind()));
         document.put("conflict", Json.label(properties.conflict()));
+        if (properties.ttlMillis() != 0) {
+            document.put("ttl", Quantities.timeText(properties.ttlMillis()));
+        }
         return document;
     }
 
@@ -129,6 +134,9 @@ public final class BucketRoutes {
     }
 
     private void set(HttpExchange exchange, Command.SetBucket command, long timeoutNanos) {
+        if (command.properties().needsUpgrade()) {
+            Expiry.requireUpgrade(cluster);
+        }
         proposals.propose(
                 exchange,
                 command,
@@ -168,8 +176,14 @@ public final class BucketRoutes {
                         "conflict",
                         defaults.conflict(),
                         List.of(Conflict.SIBLINGS, Conflict.LAST_WRITE_WINS));
+        JsonNode ttl = document.get("ttl");
+        long ttlMillis =
+                ttl == null
+                        ? 0
+                        : Expiry.parseTtl(
+                                "ttl", ttl.isTextual() ? ttl.textValue() : ttl.toString());
         try {
-            return new BucketProperties(replicas, r, w, kind, conflict);
+            return new BucketProperties(replicas, r, w, kind, conflict).withTtl(ttlMillis);
         } catch (IllegalArgumentException e) {
             throw new RequestRejectedException(
                     Problem.invalidQuorum(

@@ -11,6 +11,9 @@ import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Instant;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeFormatterBuilder;
 import java.util.Locale;
 import java.util.regex.Pattern;
 
@@ -35,7 +38,15 @@ public final class Json {
     /** Within the parser's messages: it names its own settings where it has no file to name. */
     private static final Pattern SOURCE = Pattern.compile("\\[Source: [^\\]]*; (line: [^\\]]*)]");
 
+    private static final DateTimeFormatter MILLIS =
+            new DateTimeFormatterBuilder().appendInstant(3).toFormatter(Locale.ROOT);
+
     private Json() {}
+
+    /** A time in RFC 3339, with milliseconds. */
+    public static String time(long millis) {
+        return MILLIS.format(Instant.ofEpochMilli(millis));
+    }
 
     /** The bytes of a document made of records, maps, lists, texts and numbers. */
     public static byte[] bytes(Object document) {

@@ -1,5 +1,6 @@
 package coterie.http.keys;
 
+import coterie.storage.version.Value;
 import com.fasterxml.jackson.core.JsonGenerator;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Json;
@@ -75,7 +76,8 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
         if (result.context() != null) {
             json.writeStringField("context", result.context());
         }
-        Siblings siblings = result.siblings();
+        if (result.expiresAtMillis() != Value.NEVER) { json.writeStringField("expiresAt", Json.time(result.expiresAtMillis())); }
+Siblings siblings = result.siblings();
         if (siblings != null) {
             ObjectDocument.writeSiblings(siblings, true, json);
         }

@@ -123,15 +123,14 @@ public record BatchRoute(
                             scope -> route.keys().headers(exchange, scope.bucket(), scope.kind()));
             ContextTokens.Seen seen =
                     ContextTokens.seen(key, entry.fields().optional("context"), "context");
-            Value value = value(entry);
+            Value value = value(key, entry);
             return isRead
                     ? (nanos, listener) -> route.keys().read(key, seen, asked, nanos, listener)
                     : (nanos, listener) ->
                             route.keys().write(key, value, seen, asked, nanos, listener);
         }
 
-        private Value value(BatchBody.Entry entry) {
-            Value value = entry.fields().value();
+        private Value value(Key key, BatchBody.Entry entry) { Value value = entry.fields().value(expiry -> expiry.resolve(route.keys().cluster(), key.bucket()));
             if ((entry.operation() == ApiOperation.PUT) != (value != null)) {
                 throw entry.fields()
                         .wrong(

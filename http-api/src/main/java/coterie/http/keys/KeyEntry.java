@@ -1,9 +1,11 @@
 package coterie.http.keys;
 
+import java.util.function.ToLongFunction;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import coterie.http.edge.Expiry;
 import coterie.http.edge.Json;
 import coterie.http.edge.KeyPath;
 import coterie.http.edge.PercentEncoding;
@@ -20,6 +22,8 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.ToLongBiFunction;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +43,9 @@ final class KeyEntry {
                     "text",
                     "base64",
                     "delete",
-                    "contentType");
+                    "contentType",
+                    "ttl",
+                    "expiresAt");
 
     private static final List<String> VALUES = List.of("json", "text", "base64", "delete");
 
@@ -82,9 +88,19 @@ final class KeyEntry {
     }
 
     /** The entry as a part of a transaction. */
-    Part part() {
-        return new Part(strongKey(), condition(), value());
-    }
+    Part part(ToLongBiFunction<Expiry, String> expiries) {
+Key key = strongKey();
+return new Part(key, condition(), value(expiry -> expiries.applyAsLong(expiry, key.bucket())), expiry().asSent()); }
+
+private Expiry expiry() { return Expiry.parse("ttl of " + place, members.get("ttl"), "expiresAt of " + place, members.get("expiresAt")); }
+
+/** The new value with the expiry time that the function gives, or null if the entry has none. */
+@Nullable Value value(ToLongFunction<Expiry> expiresAt) {
+Value value = value();
+Expiry expiry = expiry();
+if (value instanceof Content content) { return content.expiringAt(expiresAt.applyAsLong(expiry)); }
+if (!expiry.equals(Expiry.OF_BUCKET)) { throw wrong("has an expiry, but none of json, text and base64"); }
+return value; }
 
     @Nullable String optional(String name) {
         return members.get(name);
@@ -172,8 +188,7 @@ final class KeyEntry {
         return new Condition.Unchanged(version);
     }
 
-    /** The new value, or null if the entry has none. */
-    @Nullable Value value() {
+    private @Nullable Value value() {
         List<String> given = VALUES.stream().filter(members::containsKey).toList();
         if (given.size() > 1) {
             throw wrong("has " + given + ", but may have only one of " + VALUES);

@@ -103,14 +103,7 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
             RequestHeaders asked,
             long timeoutNanos,
             Consumer<KeyResult> listener) {
-        put(
-                key,
-                value,
-                seen,
-                asked,
-                timeoutNanos,
-                null,
-                outcome -> listener.accept(result(key, asked, outcome)));
+        put(key, value, seen, asked, timeoutNanos, null, outcome -> listener.accept(result(key, value, asked, outcome)));
     }
 
     /**
@@ -171,12 +164,12 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
                 siblings.values().size() == 1 ? 200 : 300, key, context, siblings, null);
     }
 
-    KeyResult result(Key key, RequestHeaders asked, WriteOutcome outcome) {
+    KeyResult result(Key key, Value value, RequestHeaders asked, WriteOutcome outcome) {
         return switch (outcome) {
             case WriteOutcome.Written written ->
                     KeyResult.written(
                             key,
-                            ContextTokens.encode(key, written.context(), written.latestMillis()));
+                            ContextTokens.encode(key, written.context(), written.latestMillis())).expiringAt(value.expiresAtMillis());
             case WriteOutcome.Refused rejected ->
                     KeyResult.failed(key, FailureMapper.problem(rejected.reason()));
             case Failure failure -> {

@@ -1,5 +1,6 @@
 package coterie.http.keys;
 
+import coterie.storage.version.Value;
 import coterie.http.edge.Problem;
 import coterie.http.edge.Subrequests;
 import coterie.ring.Key;
@@ -12,14 +13,18 @@ import org.jspecify.annotations.Nullable;
  * @param key null if the request named no valid key
  * @param context the token for the client's next write, or null
  * @param siblings the values that a read found, or null
+ * @param expiresAtMillis when the written value expires, or {@link Value#NEVER}
  */
 record KeyResult(
         int status,
         @Nullable Key key,
         @Nullable String context,
         @Nullable Siblings siblings,
-        @Nullable Problem problem)
-        implements Subrequests.Result {
+        @Nullable Problem problem, long expiresAtMillis) implements Subrequests.Result {
+KeyResult(int status, @Nullable Key key, @Nullable String context, @Nullable Siblings siblings, @Nullable Problem problem) { this(status, key, context, siblings, problem, Value.NEVER); }
+
+KeyResult expiringAt(long millis) { return new KeyResult(status, key, context, siblings, problem, millis); }
+
 
     static KeyResult written(Key key, @Nullable String context) {
         return new KeyResult(204, key, context, null, null);

@@ -2,9 +2,12 @@ package coterie.http.keys;
 
 import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.BodyReader;
+import coterie.http.edge.Expiry;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.KeyPath;
 import coterie.http.edge.Problem;
+import coterie.http.edge.ProblemCode;
+import coterie.http.edge.RequestMeter;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.replication.api.Failure;
@@ -14,13 +17,17 @@ import coterie.replication.cluster.ClusterView;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
+import coterie.storage.version.CausalContext;
+import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 import io.vertx.core.http.HttpHeaders;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Handles {@code /v1/kv/{bucket}/{key}}: reads, writes and deletes of ordinary keys. */
@@ -108,8 +115,79 @@ public final class KeyRoutes {
         RequestHeaders asked = keys.headers(exchange, key.bucket(), RequestKind.WRITE);
         rejectConditions(exchange);
         ContextTokens.Seen seen = seen(key, asked);
+        Expiry expiry = Expiry.of(exchange.headers());
         contents.read(
-                exchange, (content, body) -> write(exchange, key, content, seen, asked, body));
+                exchange,
+                (content, body) ->
+                        write(
+                                exchange,
+                                key,
+                                content.expiringAt(expiry.resolve(cluster, key.bucket())),
+                                seen,
+                                asked,
+                                body));
+    }
+
+    /** Changes a value's expiry, by reading the value and writing it with the read's context. */
+    public void touch(HttpExchange exchange, RequestTarget target) {
+        Key key = KeyPath.key(target.path());
+        target.parameters(Set.of());
+        RequestHeaders reading = keys.headers(exchange, key.bucket(),  RequestKind.READ);
+        RequestHeaders writing = keys.headers(exchange, key.bucket(),  RequestKind.WRITE);
+        rejectConditions(exchange);
+        ContextTokens.Seen seen = seen(key, reading);
+        long expiresAt = Expiry.ofTouch(exchange.headers()).resolve(cluster, key.bucket());
+        LongConsumer read =
+                timeoutNanos -> {
+                    long deadline = System.nanoTime() + timeoutNanos;
+                    keys.get(key, seen, reading, timeoutNanos, null,
+                            outcome ->
+                                    exchange.onLoop(() -> {
+                                        if (outcome instanceof ReadOutcome.Read found
+                                                && !found.siblings().isAbsent()) {
+                                            rewrite(
+                                                    exchange,
+                                                    key,
+                                                    found,
+                                                    expiresAt,
+                                                    writing,
+                                                    Math.max(1, deadline - System.nanoTime()));
+                                        } else {
+                                            answer(exchange, key, reading, outcome);
+                                        }
+                                    }));
+                };
+        Expiry.withoutBody(
+                exchange, () -> admission.enter(exchange, reading.timeoutNanos(), null, read));
+    }
+
+    private void rewrite(
+            HttpExchange exchange,
+            Key key,
+            ReadOutcome.Read found,
+            long expiresAt,
+            RequestHeaders asked,
+            long timeoutNanos) {
+        // Concurrent touches leave siblings that differ only in their expiry.
+        List<Value> values =
+                found.siblings().values().stream()
+                        .map(one ->
+                                one.value() instanceof Content content
+                                        ? content.expiringAt(expiresAt)
+                                        : one.value())
+                        .distinct()
+                        .toList();
+        if (values.size() > 1) {
+            throw new RequestRejectedException(
+                    Problem.of(
+                            ProblemCode.CONFLICT,
+                            "'"
+                                    + key
+                                    + "' has siblings: read, merge, and write with the context and the expiry"));
+        }
+        Value value = values.getFirst();
+        keys.put(key, value, new ContextTokens.Seen(found.siblings().context(), found.latestMillis()), asked, timeoutNanos, exchange.report().trace(key, asked.n(), false),
+                outcome -> exchange.onLoop(() -> answer(exchange, key, value, asked, outcome)));
     }
 
     public void delete(HttpExchange exchange, RequestTarget target) {
@@ -141,20 +219,26 @@ public final class KeyRoutes {
                                 exchange.report().trace(key, asked.n(), false),
                                 outcome -> {
                                     BodyReader.releaseIfAny(body);
-                                    exchange.onLoop(() -> answer(exchange, key, asked, outcome));
+                                    exchange.onLoop(
+                                            () -> answer(exchange, key, value, asked, outcome));
                                 }));
     }
 
     private void answer(
-            HttpExchange exchange, Key key, RequestHeaders asked, WriteOutcome outcome) {
+            HttpExchange exchange,
+            Key key,
+            Value value,
+            RequestHeaders asked,
+            WriteOutcome outcome) {
         if (exchange.isOver()) {
             exchange.abandon();
             return;
         }
-        KeyResult result = keys.result(key, asked, outcome);
+        KeyResult result = keys.result(key, value, asked, outcome);
         if (outcome instanceof WriteOutcome.Written written) {
             exchange.header(RequestHeaders.CONTEXT, Objects.requireNonNull(result.context()));
             ReadResponseWriter.evidence(exchange, written.evidence());
+Expiry.announce(exchange, value);
             exchange.end(204);
         } else {
             exchange.problem(Objects.requireNonNull(result.problem()));

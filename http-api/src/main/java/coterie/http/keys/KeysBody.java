@@ -3,6 +3,7 @@ package coterie.http.keys;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import coterie.http.edge.BodyReader;
+import coterie.http.edge.Expiry;
 import coterie.http.edge.Json;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
@@ -10,10 +11,12 @@ import coterie.http.edge.RequestRejectedException;
 import coterie.replication.api.TransactionRequest;
 import coterie.replication.api.TransactionRequest.Part;
 import coterie.ring.Key;
+import coterie.storage.version.Value;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.ToLongBiFunction;
 
 /**
  * Parses the body of a transaction or snapshot request: {@code {"keys":[…]}}. It uses a streaming
@@ -28,8 +31,9 @@ final class KeysBody {
      *
      * @throws RequestRejectedException naming the entry that is wrong
      */
-    static List<Part> parts(byte[] body, int maxValueBytes) {
-        List<Part> parts = read(body, KeyEntry.OF_TRANSACTION);
+    static List<Part> parts(
+            byte[] body, int maxValueBytes, ToLongBiFunction<Expiry, String> expiries) {
+        List<Part> parts = read(body, KeyEntry.OF_TRANSACTION, expiries);
         long all = 0;
         for (Part part : parts) {
             int bytes = part.next() == null ? 0 : part.next().sizeBytes();
@@ -49,7 +53,9 @@ final class KeysBody {
 
     /** The same of a snapshot. */
     static List<Key> keys(byte[] body) {
-        return read(body, KeyEntry.OF_SNAPSHOT).stream().map(Part::key).toList();
+        return read(body, KeyEntry.OF_SNAPSHOT, (_, _) -> Value.NEVER).stream()
+                .map(Part::key)
+                .toList();
     }
 
     static Problem tooLarge(String values, int limitBytes) {
@@ -59,7 +65,8 @@ final class KeysBody {
                 .with("limit", limitBytes);
     }
 
-    private static List<Part> read(byte[] body, List<String> members) {
+    private static List<Part> read(
+            byte[] body, List<String> members, ToLongBiFunction<Expiry, String> expiries) {
         try (JsonParser parser = Json.FACTORY.createParser(body)) {
             // The parser also takes UTF-16, and knows no offsets then.
             if (parser.nextToken() != JsonToken.START_OBJECT
@@ -78,7 +85,7 @@ final class KeysBody {
                                     + name
                                     + "', but must have one array 'keys' and nothing else");
                 }
-                parts = entries(parser, body, members);
+                parts = entries(parser, body, members, expiries);
             }
             if (parser.nextToken() != null) {
                 throw RequestRejectedException.badRequest(
@@ -93,7 +100,11 @@ final class KeysBody {
         }
     }
 
-    private static List<Part> entries(JsonParser parser, byte[] body, List<String> members)
+    private static List<Part> entries(
+            JsonParser parser,
+            byte[] body,
+            List<String> members,
+            ToLongBiFunction<Expiry, String> expiries)
             throws IOException {
         Map<Key, Part> parts = new LinkedHashMap<>();
         int count = 0;
@@ -102,7 +113,7 @@ final class KeysBody {
                 parser.skipChildren();
                 continue;
             }
-            Part part = KeyEntry.read("keys[" + count + "]", members, parser, body).part();
+            Part part = KeyEntry.read("keys[" + count + "]", members, parser, body).part(expiries);
             if (parts.put(part.key(), part) != null) {
                 throw RequestRejectedException.badRequest(
                         "keys["

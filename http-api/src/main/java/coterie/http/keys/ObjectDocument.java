@@ -9,6 +9,7 @@ import coterie.storage.version.Content;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Tombstone;
+import coterie.storage.version.Value;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -17,13 +18,9 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
 import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
-import java.time.Instant;
-import java.time.format.DateTimeFormatter;
-import java.time.format.DateTimeFormatterBuilder;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -37,9 +34,6 @@ import org.jspecify.annotations.Nullable;
 public final class ObjectDocument {
 
     public static final String CONTENT_TYPE = "application/vnd.coterie.object+json";
-
-    private static final DateTimeFormatter MILLIS =
-            new DateTimeFormatterBuilder().appendInstant(3).toFormatter(Locale.ROOT);
 
     private ObjectDocument() {}
 
@@ -107,6 +101,12 @@ public final class ObjectDocument {
         return bytes.toByteArray();
     }
 
+    private static void writeExpiry(Value value, JsonGenerator json) throws IOException {
+        if (value.hasExpiry()) {
+            json.writeStringField("expiresAt", Json.time(value.expiresAtMillis()));
+        }
+    }
+
     private static void begin(Key key, JsonGenerator json) throws IOException {
         json.writeStartObject();
         writeKey(key, json);
@@ -152,10 +152,11 @@ public final class ObjectDocument {
             case Tombstone _ -> json.writeBooleanField("deleted", true);
             case Content content -> json.writeStringField("contentType", content.contentType());
         }
-        json.writeStringField(
-                "writtenAt", MILLIS.format(Instant.ofEpochMilli(sibling.writtenAtMillis())));
+        json.writeStringField("writtenAt", Json.time(sibling.writtenAtMillis()));
         if (sibling.value() instanceof Content content) {
             writeValue(content, isOneLine, json);
+        } else {
+            writeExpiry(sibling.value(), json);
         }
         json.writeEndObject();
     }
@@ -166,6 +167,7 @@ public final class ObjectDocument {
      */
     private static void writeValue(Content content, boolean isOneLine, JsonGenerator json)
             throws IOException {
+writeExpiry(content, json);
         MediaType type = MediaType.of(content.contentType());
         if (type.isJson() && (!isOneLine || fitsLine(content.bytes()))) {
             String text = decode(content.bytes(), StandardCharsets.UTF_8);

@@ -1,6 +1,7 @@
 package coterie.http.keys;
 
 import coterie.http.edge.BrowserGuard;
+import coterie.http.edge.Expiry;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Problem;
@@ -78,6 +79,7 @@ final class ReadResponseWriter {
                                 single.contentType());
         String tag = EntityTag.of(key, siblings, document);
         exchange.tag(tag);
+        Expiry.announce(exchange, single);
         int status = single != null || isAlwaysDocument ? 200 : 300;
         if (status == 200 && conditionAnswered(exchange, tag)) {
             return;

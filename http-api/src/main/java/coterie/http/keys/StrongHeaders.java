@@ -144,6 +144,17 @@ public final class StrongHeaders {
         return Condition.Absent.ABSENT;
     }
 
+    /** The condition of a touch, which needs a value and is safe to repeat. */
+    static Condition touchCondition(MultiMap headers) {
+        for (String name : List.of(IF_NONE_MATCH, REQUEST_ID)) {
+            if (headers.contains(name)) {
+                throw RequestRejectedException.badRequest(
+                        name + " does not apply to PATCH, which takes only If-Match");
+            }
+        }
+        return condition(headers);
+    }
+
     private static Version version(String match) {
         String tag = match.startsWith("W/") ? match.substring(2) : match;
         boolean isQuoted = tag.length() > 2 && tag.startsWith("\"") && tag.endsWith("\"");

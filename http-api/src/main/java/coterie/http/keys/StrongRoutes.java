@@ -1,6 +1,7 @@
 package coterie.http.keys;
 
 import coterie.http.edge.BodyReader;
+import coterie.http.edge.Expiry;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.KeyPath;
@@ -15,6 +16,7 @@ import coterie.replication.api.RequestTrace;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
+import coterie.replication.cluster.ClusterView;
 import coterie.replication.register.Condition;
 import coterie.replication.register.FencingToken;
 import coterie.replication.register.Version;
@@ -22,6 +24,7 @@ import coterie.ring.Key;
 import coterie.storage.version.Content;
 import io.vertx.core.http.HttpHeaders;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +32,7 @@ import org.jspecify.annotations.Nullable;
 public final class StrongRoutes {
 
     private final StrongKeys keys;
+    private final ClusterView cluster;
     private final ListRoute list;
     private final RequestMeter meter;
     private final StrongAdmission admission;
@@ -36,11 +40,13 @@ public final class StrongRoutes {
 
     public StrongRoutes(
             StrongKeys keys,
+            ClusterView cluster,
             ListRoute list,
             RequestMeter meter,
             StrongAdmission admission,
             ContentReader contents) {
         this.keys = keys;
+        this.cluster = cluster;
         this.list = list;
         this.meter = meter;
         this.admission = admission;
@@ -74,16 +80,55 @@ public final class StrongRoutes {
         String id = StrongHeaders.requestId(exchange.headers());
         FencingToken fence = StrongHeaders.fence(exchange.headers());
         long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
+        Expiry expiry = Expiry.of(exchange.headers());
         contents.read(
                 exchange,
                 (content, body) -> {
-                    StrongRequest.Change change = new StrongRequest.Change(condition, content, id);
+                    StrongRequest.Change change =
+                            new StrongRequest.Change(
+                                    condition,
+                                    content.expiringAt(expiry.resolve(cluster, key.bucket())),
+                                    id,
+                                    expiry.asSent());
                     ask(
                             exchange,
                             new StrongRequest(
                                     key, change, fence, timeoutNanos, trace(exchange, key)),
                             body);
                 });
+    }
+
+    /**
+     * Changes a value's expiry, by a compare-and-set that is retried until the request times out.
+     */
+    public void touch(HttpExchange exchange, RequestTarget target) {
+        Key key = key(exchange, target);
+        Condition condition = StrongHeaders.touchCondition(exchange.headers());
+        FencingToken fence = StrongHeaders.fence(exchange.headers());
+        long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
+        long expiresAt = Expiry.ofTouch(exchange.headers()).resolve(cluster, key.bucket());
+        StrongRequest read =
+                new StrongRequest(key, null, fence, timeoutNanos, trace(exchange, key));
+        BiConsumer<StrongRequest, StrongOutcome> ended =
+                (last, outcome) -> exchange.onLoop(() -> answer(exchange, last, outcome));
+        Expiry.withoutBody(
+                exchange,
+                () ->
+                        admission.enter(
+                                exchange,
+                                timeoutNanos,
+                                null,
+                                fence,
+                                failure -> ended.accept(read, failure),
+                                left ->
+                                        new StrongTouch(
+                                                        keys,
+                                                        read,
+                                                        condition,
+                                                        expiresAt,
+                                                        System.nanoTime() + left,
+                                                        ended)
+                                                .attempt()));
     }
 
     public void delete(HttpExchange exchange, RequestTarget target) {
@@ -151,6 +196,9 @@ public final class StrongRoutes {
                     exchange.header(HttpHeaders.ETAG, StrongHeaders.tag(version))
                             .header(StrongHeaders.VERSION, version.toString());
                 }
+                if (request.action() instanceof StrongRequest.Change change) {
+                    Expiry.announce(exchange, change.content());
+                }
                 exchange.end(204);
             }
             case StrongOutcome.ConditionFailed failed ->
@@ -175,6 +223,7 @@ public final class StrongRoutes {
     private static void value(HttpExchange exchange, Version version, Content content) {
         String tag = StrongHeaders.tag(version);
         exchange.tag(tag).header(StrongHeaders.VERSION, version.toString());
+        Expiry.announce(exchange, content);
         Problem failed = ReadResponseWriter.failedCondition(exchange, tag);
         if (failed != null) {
             exchange.problem(failed.with("version", version.toString()));

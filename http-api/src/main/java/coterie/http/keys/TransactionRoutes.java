@@ -20,6 +20,7 @@ import coterie.replication.api.StrongKeys;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.TransactionOutcome;
 import coterie.replication.api.TransactionRequest;
+import coterie.replication.cluster.ClusterView;
 import coterie.replication.register.Condition;
 import coterie.replication.register.FencingToken;
 import coterie.ring.Key;
@@ -33,7 +34,11 @@ import java.util.function.Consumer;
  * several strong keys.
  */
 public record TransactionRoutes(
-        StrongKeys keys, RequestMeter meter, StrongAdmission admission, int maxValueBytes) {
+        StrongKeys keys,
+        ClusterView cluster,
+        RequestMeter meter,
+        StrongAdmission admission,
+        int maxValueBytes) {
 
     private static final String PREFIX = "/v1/transactions/";
 
@@ -47,7 +52,13 @@ public record TransactionRoutes(
                 (bytes, body) -> {
                     TransactionRequest request =
                             new TransactionRequest(
-                                    id, KeysBody.parts(bytes, maxValueBytes), fence, timeoutNanos);
+                                    id,
+                                    KeysBody.parts(
+                                            bytes,
+                                            maxValueBytes,
+                                            (expiry, bucket) -> expiry.resolve(cluster, bucket)),
+                                    fence,
+                                    timeoutNanos);
                     // A key that is only checked is held, too, which keeps its writers waiting.
                     request.parts()
                             .forEach(part ->

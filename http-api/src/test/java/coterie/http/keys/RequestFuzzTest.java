@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.http.admin.BucketRoutes;
 import coterie.http.admin.MemberPatch;
 import coterie.http.admin.TokenRoutes;
+import coterie.http.edge.Expiry;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.Json;
 import coterie.http.edge.KeyPath;
@@ -91,6 +92,8 @@ class RequestFuzzTest {
         fuzz(
                 text -> StrongHeaders.condition(headers(text, "If-Match", "If-None-Match")),
                 StrongHeaders.tag(new Version(0xab, 7)));
+        fuzz(text -> Expiry.of(headers(text, "Coterie-TTL")), "36500d", "none");
+        fuzz(text -> Expiry.of(headers(text, "Coterie-Expires")), "2040-02-29T23:59:59.5+01:00");
         fuzz(text -> StrongHeaders.fence(headers(text, "Coterie-Fence")), "lock=17");
         fuzz(text -> MediaType.of(text).charset(), "text/plain; a=b; charset=\"utf-8\"");
         fuzz(
@@ -108,10 +111,10 @@ class RequestFuzzTest {
     @Test
     void bodiesAreReadOrRejected() {
         fuzzJson(
-                body -> KeysBody.parts(body, 100),
-                "{'keys':[{'bucket':'b','key':'%41','ifAbsent':true,'json':[1]}, "
+                body -> KeysBody.parts(body, 100, (expiry, _) -> expiry.atMillis()),
+                "{'keys':[{'bucket':'b','key':'%41','ifAbsent':true,'ttl':'5m','json':[1]}, "
                         + "{'bucket':'b','key':'t','contentType':'text/x;charset=latin1','text':'x'}, "
-                        + "{'bucket':'b','key':'c','base64':'AA=='}]}");
+                        + "{'bucket':'b','key':'c','expiresAt':'2040-01-01T00:00:00Z','base64':'AA=='}]}");
         fuzzJson(
                 body -> LockBody.take(new LockName("l"), body),
                 "{'owner':'a','ttl':'10s','wait':'1s'}");
@@ -119,7 +122,7 @@ class RequestFuzzTest {
         fuzzJson(body -> MemberPatch.of(Json.object(body)), "{'weight':2,'zone':'a'}");
         fuzzJson(
                 body -> BucketRoutes.properties(Json.object(body), 3),
-                "{'n':3,'r':2,'w':'all','quorum':'strict','conflict':'siblings'}");
+                "{'n':3,'r':2,'w':'all','quorum':'strict','conflict':'siblings','ttl':'1h'}");
         fuzzJson(
                 body -> TokenRoutes.credential("a", Json.object(body)),
                 "{'roles':['read:a*','admin'],'certificate':true}");

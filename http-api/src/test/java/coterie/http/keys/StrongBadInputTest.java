@@ -43,7 +43,7 @@ class StrongBadInputTest {
         assertProblem(tooLong, 414, "key-too-long", "401", "400");
         RawClient.Response post = api.request("POST", K);
         assertThat(post.status()).isEqualTo(405);
-        assertThat(post.header("Allow")).isEqualTo("GET, HEAD, PUT, DELETE");
+        assertThat(post.header("Allow")).isEqualTo("GET, HEAD, PUT, PATCH, DELETE");
     }
 
     @Test

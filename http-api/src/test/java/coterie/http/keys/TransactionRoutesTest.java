@@ -19,6 +19,7 @@ import coterie.replication.register.Version;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;
+import coterie.storage.version.Value;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -153,9 +154,17 @@ class TransactionRoutesTest {
                 "'b/k0'",
                 "1000");
         String mebibyte = ",'text':'" + "x".repeat(1 << 20) + "'";
-        assertThat(KeysBody.parts(body(entries(4, mebibyte)).getBytes(UTF_8), 1 << 20)).hasSize(4);
-        assertThatThrownBy(
-                        () -> KeysBody.parts(body(entries(5, mebibyte)).getBytes(UTF_8), 1 << 20))
+        assertThat(
+                        KeysBody.parts(
+                                body(entries(4, mebibyte)).getBytes(UTF_8),
+                                1 << 20,
+                                (_, _) -> Value.NEVER))
+                .hasSize(4);
+        assertThatThrownBy(() ->
+                        KeysBody.parts(
+                                body(entries(5, mebibyte)).getBytes(UTF_8),
+                                1 << 20,
+                                (_, _) -> Value.NEVER))
                 .hasMessageContaining("4194304");
     }
 

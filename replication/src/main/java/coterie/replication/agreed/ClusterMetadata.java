@@ -77,6 +77,14 @@ public record ClusterMetadata(
         return buckets.getOrDefault(name, BucketProperties.DEFAULT);
     }
 
+    /**
+     * Whether the upgrade from version 0.2.0 is final. That version is then locked out of the
+     * cluster and of the data directories, so features that it cannot read may be used.
+     */
+    public boolean isUpgraded() {
+        return lease != null;
+    }
+
     /** What comes of a command. */
     public CommandResult apply(Command command) {
         return switch (command) {
@@ -193,8 +201,9 @@ public record ClusterMetadata(
                                 remembers
                                         ? before.earlierN().with(before.n())
                                         : ReplicationFactors.NONE));
+        LeaseMetadata next = set.properties().needsUpgrade() ? leaseOrDefault() : lease;
         return new CommandResult(
-                new ClusterMetadata(membership, addresses, changed, id, strong, credentials, lease),
+                new ClusterMetadata(membership, addresses, changed, id, strong, credentials, next),
                 null);
     }
 

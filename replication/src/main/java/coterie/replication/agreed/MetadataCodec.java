@@ -39,7 +39,10 @@ public final class MetadataCodec {
     /** The credentials follow. */
     private static final int STATE_FORMAT_WITH_CREDENTIALS = 4;
 
-    /** The newest version: the lease follows, and a ring change may name several members. */
+    /**
+     * The newest version: the lease follows, buckets have more properties, and a ring change may
+     * name several members.
+     */
     public static final int NEWEST_STATE_FORMAT = 5;
 
     /** The version of a command's layout. */
@@ -64,6 +67,7 @@ public final class MetadataCodec {
     private static final int SET_LEASE = 17;
     private static final int REMOVE_BUCKET = 18;
     private static final int REMOVE_BUCKET_AND_EARLIER_N = 19;
+    private static final int SET_BUCKET_EXTENDED = 20;
 
     /** A word in place of a number of replicas is told from {@link #FIRST_WORD} on. */
     private static final List<ReplicaCount.Word> WORDS = List.of(ReplicaCount.Word.values());
@@ -74,7 +78,7 @@ public final class MetadataCodec {
 
     /** The oldest version in which the state can be told, so that older members read it, too. */
     public static int formatOf(ClusterMetadata state) {
-        if (state.lease() != null) {
+        if (state.isUpgraded()) {
             return NEWEST_STATE_FORMAT;
         }
         if (!state.credentials().isEmpty()) {
@@ -105,6 +109,9 @@ public final class MetadataCodec {
                     put(out, properties);
                     if (format >= STATE_FORMAT_WITH_STRONG) {
                         out.u16(properties.earlierN().bits());
+                    }
+                    if (format >= NEWEST_STATE_FORMAT) {
+                        putExtended(out, properties);
                     }
                 });
         if (format >= STATE_FORMAT_WITH_ID) {
@@ -170,12 +177,13 @@ public final class MetadataCodec {
             throws MalformedException {
         SortedMap<String, BucketProperties> buckets = new TreeMap<>();
         for (int left = in.count(2); left > 0; left--) {
-            buckets.put(
-                    bucket(in),
+            String name = bucket(in);
+            BucketProperties properties =
                     properties(in)
                             .after(
                                     new ReplicationFactors(
-                                            format < STATE_FORMAT_WITH_STRONG ? 0 : in.u16())));
+                                            format < STATE_FORMAT_WITH_STRONG ? 0 : in.u16()));
+            buckets.put(name, format < NEWEST_STATE_FORMAT ? properties : extended(in, properties));
         }
         return buckets;
     }
@@ -218,11 +226,7 @@ public final class MetadataCodec {
                 MembershipCodec.put(out, advance.from());
             }
             case Command.Cancel _ -> out.u8(CANCEL);
-            case Command.SetBucket set -> {
-                out.u8(set.forgets() ? SET_BUCKET_ANEW : SET_BUCKET);
-                out.text(set.bucket());
-                put(out, set.properties());
-            }
+            case Command.SetBucket set -> put(out, set);
             case Command.Dropped dropped -> {
                 out.u8(DROPPED);
                 out.text(dropped.member().value());
@@ -296,6 +300,8 @@ public final class MetadataCodec {
             case CANCEL -> new Command.Cancel();
             case SET_BUCKET, SET_BUCKET_ANEW ->
                     new Command.SetBucket(bucket(in), properties(in), kind == SET_BUCKET_ANEW);
+            case SET_BUCKET_EXTENDED ->
+                    new Command.SetBucket(bucket(in), extended(in, properties(in)), in.u8() != 0);
             case DROPPED -> new Command.Dropped(new NodeId(in.text()), MembershipCodec.epoch(in));
             case RELOCATE -> new Command.Relocate(new NodeId(in.text()), address(in));
             case GO_ON -> new Command.NewGeneration(MembershipCodec.epoch(in));
@@ -347,6 +353,27 @@ public final class MetadataCodec {
     private static void put(Output out, Command.RemoveBucket remove) {
         out.u8(remove.forgets() ? REMOVE_BUCKET_AND_EARLIER_N : REMOVE_BUCKET);
         out.text(remove.bucket());
+    }
+
+    private static void put(Output out, Command.SetBucket set) {
+        boolean isExtended = set.properties().needsUpgrade();
+        out.u8(isExtended ? SET_BUCKET_EXTENDED : set.forgets() ? SET_BUCKET_ANEW : SET_BUCKET);
+        out.text(set.bucket());
+        put(out, set.properties());
+        if (isExtended) {
+            putExtended(out, set.properties());
+            out.u8(set.forgets() ? 1 : 0);
+        }
+    }
+
+    /** The properties that version 0.2.0 does not have. */
+    private static void putExtended(Output out, BucketProperties properties) {
+        out.varint(properties.ttlMillis());
+    }
+
+    private static BucketProperties extended(Input in, BucketProperties properties)
+            throws MalformedException {
+        return properties.withTtl(in.varint());
     }
 
     private static void put(Output out, Command.SetLease set) {

@@ -12,6 +12,8 @@ import coterie.storage.StoredRecord;
  * @param conflict how concurrent values are resolved
  * @param earlierN the bucket's previous values of n, with whose majorities values may have been
  *     written
+ * @param ttlMillis the time to live of values that are written without their own, or 0 for none; it
+ *     applies to strong keys too
  */
 public record BucketProperties(
         int n,
@@ -19,7 +21,13 @@ public record BucketProperties(
         ReplicaCount w,
         Quorum.Kind kind,
         Conflict conflict,
-        ReplicationFactors earlierN) {
+        ReplicationFactors earlierN,
+        long ttlMillis) {
+    /** The shortest time to live. */
+    public static final long MIN_TTL_MILLIS = 1_000;
+
+    /** The longest time to live: 36,500 days. */
+    public static final long MAX_TTL_MILLIS = 36_500 * 86_400_000L;
 
     /** How concurrent values are resolved. The ordinals are stored: append only. */
     public enum Conflict {
@@ -49,6 +57,9 @@ public record BucketProperties(
         }
         check("r", r, n);
         check("w", w, n);
+        if (ttlMillis != 0 && (ttlMillis < MIN_TTL_MILLIS || ttlMillis > MAX_TTL_MILLIS)) {
+            throw new IllegalArgumentException("a time to live of " + ttlMillis + " ms");
+        }
         if (kind == Quorum.Kind.SESSION) {
             throw new IllegalArgumentException("only a request can ask for a session");
         }
@@ -57,12 +68,22 @@ public record BucketProperties(
     /** Of a bucket that has had no other n. */
     public BucketProperties(
             int n, ReplicaCount r, ReplicaCount w, Quorum.Kind kind, Conflict conflict) {
-        this(n, r, w, kind, conflict, ReplicationFactors.NONE);
+        this(n, r, w, kind, conflict, ReplicationFactors.NONE, 0);
     }
 
     /** The same, of a bucket that has had these numbers of replicas. */
     public BucketProperties after(ReplicationFactors had) {
-        return new BucketProperties(n, r, w, kind, conflict, had.without(n));
+        return new BucketProperties(n, r, w, kind, conflict, had.without(n), ttlMillis);
+    }
+
+    /** The same with this default time to live, or with 0 for none. */
+    public BucketProperties withTtl(long millis) {
+        return new BucketProperties(n, r, w, kind, conflict, earlierN, millis);
+    }
+
+    /** Whether it has a property that version 0.2.0 cannot read. */
+    public boolean needsUpgrade() {
+        return ttlMillis != 0;
     }
 
     private static void check(String name, ReplicaCount count, int n) {

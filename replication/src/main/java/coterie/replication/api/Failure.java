@@ -101,7 +101,14 @@ public sealed interface Failure
      *
      * @param reason for people
      */
-    record NotReady(String reason) implements Failure {}
+    record NotReady(String reason) implements Failure {
+        /** A request needs cluster time, and the node has none. */
+        public static final NotReady NO_CLUSTER_TIME =
+                new NotReady(
+                        "expiry needs cluster time, which this node has not received yet: a"
+                                + " majority of the members must be reachable, and their clocks must"
+                                + " agree within 2s");
+    }
 
     /**
      * The node's ring lease has expired, so its ring may be stale. Strict requests fail this way. A

@@ -28,6 +28,14 @@ public sealed interface ReadOutcome permits ReadOutcome.Read, Failure {
             return new Read(siblings.lastWrittenAlone(), evidence, latest());
         }
 
+        /** The same without the siblings that have expired by this time. */
+        public Read withoutExpired(long nowMillis) {
+            Siblings live = siblings.withoutExpired(nowMillis);
+            return live.values().size() == siblings.values().size()
+                    ? this
+                    : new Read(live, evidence, latestMillis);
+        }
+
         /** All of it, as one member holds it where the last write wins. */
         public Read timed() {
             return new Read(siblings, evidence, latest());

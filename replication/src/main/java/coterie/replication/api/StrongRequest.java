@@ -70,9 +70,23 @@ public record StrongRequest(
      * @param condition must hold, or nothing is changed
      * @param content null to delete what is there
      * @param requestId makes the change idempotent, or null
+     * @param expiryAsSent the expiry as the client wrote it, or empty. A retry is compared by this,
+     *     because a time to live gives each attempt another expiry time
      */
-    public record Change(Condition condition, @Nullable Content content, @Nullable String requestId)
+    public record Change(
+            Condition condition,
+            @Nullable Content content,
+            @Nullable String requestId,
+            String expiryAsSent)
             implements Action {
+        public Change {
+            expiryAsSent = content != null && content.hasExpiry() ? expiryAsSent : "";
+        }
+
+        /** One whose client named no expiry. */
+        public Change(Condition condition, @Nullable Content content, @Nullable String requestId) {
+            this(condition, content, requestId, "");
+        }
 
         /** One without a request id. */
         public Change(Condition condition, @Nullable Content content) {
@@ -133,6 +147,7 @@ public record StrongRequest(
                     new StrongOutcome.ConditionFailed(failed.present());
             case RegisterResult.Fenced fenced -> new StrongOutcome.Fenced(fenced.by());
             case RegisterResult.IdInUse _ -> StrongOutcome.IdInUse.ID_IN_USE;
+            case RegisterResult.NoTime _ -> Failure.NotReady.NO_CLUSTER_TIME;
             case RegisterResult.Unknown _ -> notMet.apply(Failure.Outcome.UNKNOWN);
             case RegisterResult.NotDone _, RegisterResult.AskArchive _ ->
                     notMet.apply(Failure.Outcome.NOTHING_DONE);

@@ -36,8 +36,14 @@ public record TransactionRequest(
      * The condition on one key, and its new value.
      *
      * @param next null if the key is only checked
+     * @param expiryAsSent see {@link StrongRequest.Change}
      */
-    public record Part(Key key, Condition condition, @Nullable Value next) {}
+    public record Part(Key key, Condition condition, @Nullable Value next, String expiryAsSent) {
+        /** One whose client named no expiry. */
+        public Part(Key key, Condition condition, @Nullable Value next) {
+            this(key, condition, next, "");
+        }
+    }
 
     /** The same, with so much time left. */
     public TransactionRequest within(long nanos) {

@@ -7,6 +7,7 @@ import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
 import coterie.ring.Topology;
+import coterie.storage.version.Value;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -70,4 +71,11 @@ public interface ClusterView {
 
     /** Stops waiting for the {@link #awaitedMembers}, on an operator's word. */
     default void trustDirectory() {}
+
+    /**
+     * The cluster time, or {@link Value#NO_TIME} if this node has none yet. It then requests it.
+     */
+    default long clusterMillis() {
+        return Value.NO_TIME;
+    }
 }

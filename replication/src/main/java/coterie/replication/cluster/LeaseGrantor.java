@@ -7,6 +7,7 @@ import coterie.replication.message.TransferStatus;
 import coterie.ring.Epoch;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;
+import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +30,7 @@ final class LeaseGrantor {
     private final SortedMap<NodeId, Question> waiting = new TreeMap<>();
     private final SortedMap<NodeId, Question> later = new TreeMap<>();
     private final SortedMap<NodeId, TransferStatus> transfers = new TreeMap<>();
+    private final ClockSurvey clocks = new ClockSurvey();
     private long termOfLeading;
     private LeaseTable book;
     private Epoch allHaveCome = Epoch.FIRST;
@@ -46,6 +48,7 @@ final class LeaseGrantor {
 
     /** A member reports. One request of each waits, and the newest of those that come meanwhile. */
     void heard(NodeId member, RingReport report, long nowNanos) {
+        clocks.heard(member, report.wallMillis(), nowNanos);
         Question request = new Question(report, nowNanos);
         if (waiting.putIfAbsent(member, request) != null) {
             later.put(member, request);
@@ -81,6 +84,10 @@ final class LeaseGrantor {
             allHaveCome = membership.epoch();
         }
         TransferStatus together = together(membership);
+        long clusterMillis =
+                due.isEmpty()
+                        ? Value.NO_TIME
+                        : clocks.clusterMillis(members, term.nanos(), nowNanos);
         List<Answer> answers = new ArrayList<>();
         due.forEach((member, request) -> {
             boolean given = hasCome(request, membership.epoch());
@@ -88,7 +95,13 @@ final class LeaseGrantor {
             answers.add(
                     new Answer(
                             member,
-                            new LeaseGrant(number, given, allHaveCome, notice.next(), together)));
+                            new LeaseGrant(
+                                    number,
+                                    given,
+                                    allHaveCome,
+                                    notice.next(),
+                                    together,
+                                    clusterMillis)));
         });
         return answers;
     }

@@ -28,6 +28,9 @@ final class LeaseRenewal {
     /** The most requests of which the answers are awaited; older ones are given up. */
     static final int MAX_OPEN = 16;
 
+    /** The time in a slower response may be too far behind to replace a known one. */
+    static final long MAX_TIME_DELAY_NANOS = 2_000_000_000L;
+
     private final LeaseTerm term;
     private final Lease lease;
     private final RandomGenerator random;
@@ -91,6 +94,19 @@ final class LeaseRenewal {
         askedAtNanos.clear();
         last = null;
         lease.termChanged();
+    }
+
+    /** Makes the next report due after the shortest pause. */
+    void hurry(long nowNanos) {
+        if (last != null && nowNanos - last.atNanos() >= MIN_PAUSE_NANOS) {
+            last = null;
+        }
+    }
+
+    /** Whether the response has come promptly. To be called before {@link #answered}. */
+    boolean isPrompt(LeaseGrant grant, long nowNanos) {
+        Long asked = askedAtNanos.get(grant.number());
+        return asked != null && nowNanos - asked <= MAX_TIME_DELAY_NANOS;
     }
 
     /**

@@ -43,14 +43,16 @@ public final class LeaseTerm {
     }
 
     /**
-     * What a leader with this setting proposes, or null.
+     * What a leader with this setting proposes, or null. The first such command also makes the
+     * upgrade final; see {@link ClusterMetadata#isUpgraded}.
      *
      * @param hasPassed whether every member has adopted the epoch, or holds no lease
      */
     @Nullable Command due(ClusterMetadata state, boolean hasPassed) {
         LeaseMetadata agreed = Objects.requireNonNullElse(state.lease(), LeaseMetadata.DEFAULT);
         boolean isDue =
-                agreed.heldNanos() != configuredNanos
+                !state.isUpgraded()
+                        || agreed.heldNanos() != configuredNanos
                         || (hasPassed && agreed.awaitedNanos() != configuredNanos);
         return isDue && state.membership().undertaking() == null
                 ? new Command.SetLease(configuredNanos, state.membership().epoch())

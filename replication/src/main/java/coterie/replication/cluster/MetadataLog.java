@@ -267,7 +267,7 @@ public final class MetadataLog {
     /** See {@link ClusterChanges#mayUseNewestFormat}. From any thread. */
     public boolean mayUseNewestFormat(List<NodeId> dead) {
         ClusterMetadata state = published;
-        return (state != null && state.lease() != null) || listener.allSupportNewestFormat(dead);
+        return (state != null && state.isUpgraded()) || listener.allSupportNewestFormat(dead);
     }
 
     /** Who agrees. From any thread. */

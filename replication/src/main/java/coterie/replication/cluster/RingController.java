@@ -14,6 +14,7 @@ import coterie.ring.Epoch;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import coterie.ring.PendingRingChange;
+import coterie.storage.version.Value;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -53,6 +54,7 @@ public final class RingController {
     private final LeaseRenewal renewal;
     private final LeaseGrantor giver;
     private final RingChangeDriver driver;
+    private final ReportedClock wallClock;
     private final long restingNanos;
     private final Ticker ticker;
     private final Map<NodeId, Long> unreachableSince = new TreeMap<>();
@@ -85,6 +87,7 @@ public final class RingController {
         PendingReplicaCounts toMake = new PendingReplicaCounts();
         this.giver = new LeaseGrantor(term, nowNanos, toMake);
         this.driver = new RingChangeDriver(toMake);
+        this.wallClock = new ReportedClock(environment);
         this.restingNanos =
                 Math.clamp(term.nanos() / RESTING_TICKS_PER_TERM, TICK_NANOS, 5 * TICK_NANOS);
         this.ticker = new Ticker(environment, TICK_NANOS, restingNanos, this::isAtRest, this::tick);
@@ -174,6 +177,7 @@ public final class RingController {
                 && term.nanos() >= restingNanos * RESTING_TICKS_PER_TERM / 4
                 && !isBusy(state.membership())
                 && unreachableSince.isEmpty()
+                && !(state.isUpgraded() && port.clock().isWanted())
                 && lease.isValid(environment.nanos());
     }
 
@@ -209,8 +213,12 @@ public final class RingController {
         ClusterMetadata state = metadataLog.state();
         NodeId leader = metadataLog.view().leader();
         TransferStatus transfers = port.transfers();
+        long wallMillis = wallClock.read();
         if (state == null || leader == null || transfers == null) {
             return;
+        }
+        if (state.isUpgraded() && port.clock().isWanted()) {
+            renewal.hurry(environment.nanos());
         }
         RingReport report =
                 renewal.due(leader, transfers, isBusy(state.membership()), environment.nanos());
@@ -219,7 +227,11 @@ public final class RingController {
                 // The request tells the incarnation under which this node could be given a seat.
                 metadataLog.catchUp(leader);
             }
-            environment.send(leader, report);
+            environment.send(
+                    leader,
+                    state.isUpgraded()
+                            ? new RingReport(report.number(), transfers, wallMillis)
+                            : report);
         }
     }
 
@@ -235,7 +247,11 @@ public final class RingController {
 
     /** The leader has answered. */
     public void received(NodeId from, LeaseGrant grant) {
+        boolean isPrompt = renewal.isPrompt(grant, environment.nanos());
         if (renewal.answered(grant)) {
+            if (isPrompt || port.clock().millis() == Value.NO_TIME) {
+                port.clock().granted(grant.clusterMillis());
+            }
             isBootstrapping &= !grant.given();
             progress = grant.transfers();
             if (metadataLog.next().isBefore(grant.next())) {

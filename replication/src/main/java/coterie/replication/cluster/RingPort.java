@@ -1,6 +1,7 @@
 package coterie.replication.cluster;
 
 import coterie.replication.message.TransferStatus;
+import coterie.replication.shard.ClusterClock;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import org.jspecify.annotations.Nullable;
@@ -19,4 +20,7 @@ public interface RingPort {
 
     /** Whether the member is held for alive. */
     boolean isReachable(NodeId member);
+
+    /** The node's cluster time. */
+    ClusterClock clock();
 }

@@ -5,6 +5,7 @@ import coterie.ring.Epoch;
 import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
+import coterie.storage.version.Value;
 
 /**
  * The leader's response to a {@link RingReport}. It goes to the first shard.
@@ -16,9 +17,15 @@ import coterie.storage.codec.Output;
  * @param next the first slot that the leader has not learned
  * @param transfers the combined progress that members have reported for the leader's epoch, with at
  *     most {@link #MAX_RUNNING} running transfers
+ * @param clusterMillis the cluster time, or {@link Value#NO_TIME} if too few clocks agree
  */
 public record LeaseGrant(
-        long number, boolean given, Epoch allHaveCome, LogSlot next, TransferStatus transfers)
+        long number,
+        boolean given,
+        Epoch allHaveCome,
+        LogSlot next,
+        TransferStatus transfers,
+        long clusterMillis)
         implements NodeMessage {
 
     static final int KIND = 0xA2;
@@ -26,6 +33,12 @@ public record LeaseGrant(
 
     /** The most transfers that are told of. */
     public static final int MAX_RUNNING = 64;
+
+    /** A response without a time. */
+    public LeaseGrant(
+            long number, boolean given, Epoch allHaveCome, LogSlot next, TransferStatus transfers) {
+        this(number, given, allHaveCome, next, transfers, Value.NO_TIME);
+    }
 
     /** The leader's. */
     @Override
@@ -45,6 +58,7 @@ public record LeaseGrant(
         out.u64(allHaveCome.value());
         out.u64(next.number());
         transfers.encode(out);
+        MessageFields.putTime(out, clusterMillis);
     }
 
     static LeaseGrant decode(Epoch epoch, Input in) throws MalformedException {
@@ -53,6 +67,6 @@ public record LeaseGrant(
         Epoch allHaveCome = new Epoch(in.u64());
         LogSlot next = new LogSlot(in.u64());
         TransferStatus transfers = TransferStatus.decode(epoch, MAX_RUNNING, in);
-        return new LeaseGrant(number, given, allHaveCome, next, transfers);
+        return new LeaseGrant(number, given, allHaveCome, next, transfers, MessageFields.time(in));
     }
 }

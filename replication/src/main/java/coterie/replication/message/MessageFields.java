@@ -13,6 +13,7 @@ import coterie.storage.codec.VersionCodec;
 import coterie.storage.merkle.TreeShape;
 import coterie.storage.merkle.VersionDigest;
 import coterie.storage.version.CausalContext;
+import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -191,5 +192,18 @@ final class MessageFields {
             throw new MalformedException("a count of " + Integer.toUnsignedLong(count));
         }
         return count;
+    }
+
+    /** Appends a time as a message's last field, unless it is {@link Value#NO_TIME}. */
+    static void putTime(Output out, long millis) {
+        if (millis != Value.NO_TIME) {
+            out.u64(millis);
+        }
+    }
+
+    /** Reads such a time. One before 1970 or after 9999 counts as none. */
+    static long time(Input in) throws MalformedException {
+        long millis = in.remaining() < Long.BYTES ? Value.NO_TIME : in.u64();
+        return millis < 0 || millis > Value.MAX_EXPIRY_MILLIS ? Value.NO_TIME : millis;
     }
 }

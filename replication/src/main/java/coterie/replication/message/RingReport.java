@@ -4,6 +4,7 @@ import coterie.ring.Epoch;
 import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
+import coterie.storage.version.Value;
 
 /**
  * A member's report of its epoch to the leader, which also requests a lease. It goes to the first
@@ -12,10 +13,17 @@ import coterie.storage.codec.Output;
  * @param number a random request id, unique even across the member's restarts
  * @param transfers the member's progress with fetches and handovers in that epoch, with at most
  *     {@link TransferStatus#MAX_RUNNING} running transfers
+ * @param wallMillis the member's wall clock, or {@link Value#NO_TIME} if it is not to be trusted
  */
-public record RingReport(long number, TransferStatus transfers) implements NodeMessage {
+public record RingReport(long number, TransferStatus transfers, long wallMillis)
+        implements NodeMessage {
 
     static final int KIND = 0xA1;
+
+    /** A report without a clock. */
+    public RingReport(long number, TransferStatus transfers) {
+        this(number, transfers, Value.NO_TIME);
+    }
 
     /** The one by which all of the member goes, each request that is in progress among it. */
     @Override
@@ -32,10 +40,13 @@ public record RingReport(long number, TransferStatus transfers) implements NodeM
     public void encode(Output out) {
         out.u64(number);
         transfers.encode(out);
+        MessageFields.putTime(out, wallMillis);
     }
 
     static RingReport decode(Epoch epoch, Input in) throws MalformedException {
         return new RingReport(
-                in.u64(), TransferStatus.decode(epoch, TransferStatus.MAX_RUNNING, in));
+                in.u64(),
+                TransferStatus.decode(epoch, TransferStatus.MAX_RUNNING, in),
+                MessageFields.time(in));
     }
 }

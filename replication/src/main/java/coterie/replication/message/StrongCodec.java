@@ -54,11 +54,14 @@ public final class StrongCodec {
     static void encode(Output out, StrongRequest.@Nullable Action action) {
         switch (action) {
             case null -> out.u8(READ);
-            case Change(Condition condition, Content content, String id) -> {
+            case Change(Condition condition, Content content, String id, String expiryAsSent) -> {
                 out.u8(CHANGE);
                 encode(out, condition);
                 VersionCodec.encode(out, content == null ? Tombstone.TOMBSTONE : content);
                 out.text(Objects.requireNonNullElse(id, ""));
+                if (content != null && content.hasExpiry()) {
+                    out.text(expiryAsSent);
+                }
             }
             case StrongRequest.Intend(Intent intent, Condition condition, _) -> {
                 out.u8(INTEND);
@@ -117,7 +120,8 @@ public final class StrongCodec {
         return new Change(
                 condition,
                 value instanceof Content content ? content : null,
-                id.isEmpty() ? null : id);
+                id.isEmpty() ? null : id,
+                value.hasExpiry() ? in.text() : "");
     }
 
     /** Writes an outcome. */

@@ -1,7 +1,9 @@
 package coterie.replication.register;
 
+import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,22 +17,42 @@ final class BatchResult {
 
     private final RegisterState before;
     private final Ballot ballot;
+    private final LongSupplier clusterMillis;
     private final List<RegisterResult> outcomes = new ArrayList<>();
     private final List<Proposal> effects = new ArrayList<>();
     private RegisterState state;
     private boolean isRewrite;
     private boolean showsOutline;
 
-    private BatchResult(RegisterState before, Ballot ballot) {
+    private BatchResult(RegisterState before, Ballot ballot, LongSupplier clusterMillis) {
+        this.clusterMillis = clusterMillis;
         this.before = before;
         this.state = before;
         this.ballot = ballot;
     }
 
-    static BatchResult of(List<Proposal> proposals, RegisterState before, Ballot ballot) {
-        BatchResult judgement = new BatchResult(before, ballot);
+    static BatchResult of(
+            List<Proposal> proposals,
+            RegisterState before,
+            Ballot ballot,
+            LongSupplier clusterMillis) {
+        BatchResult judgement = new BatchResult(before, ballot, clusterMillis);
         proposals.forEach(proposal -> judgement.outcomes.add(judgement.judge(proposal)));
         return judgement;
+    }
+
+    /**
+     * Deletes the value if it has expired, and returns false if that is unknown. Merely hiding it
+     * would let a node whose time is behind show it again. An intent's condition was checked
+     * against the value, so expiry waits for the intent.
+     */
+    private boolean applyExpiry() {
+        if (state.expiresAtMillis() == Value.NEVER || state.intent() != null) {
+            return true;
+        }
+        long nowMillis = clusterMillis.getAsLong();
+        state = state.expiresAtMillis() <= nowMillis ? state.expired() : state;
+        return nowMillis != Value.NO_TIME;
     }
 
     private RegisterResult judge(Proposal proposal) {
@@ -51,6 +73,11 @@ final class BatchResult {
         FencingToken guard = state.against(wish.fence());
         if (guard != null) {
             return new RegisterResult.Fenced(guard);
+        }
+        if (!applyExpiry()
+                && !(wish instanceof RegisterOperation.Rewrite
+                        || wish instanceof RegisterOperation.Resolve)) {
+            return RegisterResult.NoTime.NO_TIME;
         }
         return switch (wish) {
             case RegisterOperation.Read _ -> {

@@ -1,6 +1,7 @@
 package coterie.replication.register;
 
 import coterie.ring.NodeId;
+import coterie.storage.version.Value;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -29,6 +30,11 @@ public class Proposer {
 
         /** The epoch by which it goes now. */
         long epoch();
+
+        /** The cluster time, or {@link Value#NO_TIME}. */
+        default long clusterMillis() {
+            return Value.NO_TIME;
+        }
 
         /** Who decides on the key in that epoch. */
         AcceptorSet electorate();
@@ -199,7 +205,7 @@ public class Proposer {
 
     /** The state was just seen to be chosen: where nothing is to be changed, that is the answer. */
     void concludeFrom(RegisterState state) {
-        BatchResult judged = BatchResult.of(round, state, ballot);
+        BatchResult judged = BatchResult.of(round, state, ballot, port::clusterMillis);
         if (!mayAnswer(judged, round)) {
             accept(judged);
             return;
@@ -216,7 +222,7 @@ public class Proposer {
 
     /** The state was chosen by an earlier round, and others may have changed it since. */
     void continueFrom(RegisterState state) {
-        BatchResult judged = BatchResult.of(round, state, ballot);
+        BatchResult judged = BatchResult.of(round, state, ballot, port::clusterMillis);
         if (mayAnswer(judged, round)) {
             List<Proposal> looking = round;
             round = List.of();
@@ -251,7 +257,7 @@ public class Proposer {
     }
 
     private void accept(RegisterState state) {
-        accept(BatchResult.of(round, state, ballot));
+        accept(BatchResult.of(round, state, ballot, port::clusterMillis));
     }
 
     private void accept(BatchResult judged) {

@@ -4,6 +4,7 @@ import coterie.ring.NodeId;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.LongSupplier;
 
 /**
  * Resolves a proposal by a quorum read, without changing the register. If a majority voted in one
@@ -28,10 +29,12 @@ public class QuorumRead {
 
     private final AcceptorSet electorate;
     private final Proposal proposal;
+    private final LongSupplier clusterMillis;
     private final Map<NodeId, AcceptorReply.Known> answers = new TreeMap<>();
 
-    public QuorumRead(AcceptorSet electorate, Proposal proposal) {
+    public QuorumRead(AcceptorSet electorate, Proposal proposal, LongSupplier clusterMillis) {
         this.electorate = electorate;
+        this.clusterMillis = clusterMillis;
         this.proposal = proposal;
     }
 
@@ -60,7 +63,7 @@ public class QuorumRead {
     }
 
     private Progress conclude(RegisterState state) {
-        BatchResult judged = BatchResult.of(List.of(proposal), state, Ballot.NONE);
+        BatchResult judged = BatchResult.of(List.of(proposal), state, Ballot.NONE, clusterMillis);
         if (!mayAnswer(judged)) {
             return Progress.UNSETTLED;
         }

@@ -57,4 +57,9 @@ public sealed interface RegisterResult {
     enum NotDone implements RegisterResult {
         NOT_DONE
     }
+
+    /** The value has an expiry, and the node has no cluster time. The write was not applied. */
+    enum NoTime implements RegisterResult {
+        NO_TIME
+    }
 }

@@ -77,6 +77,17 @@ public record RegisterState(
         return new RegisterState(by, next, fence, memory.plus(by, ballot), receipts, intent);
     }
 
+    /** When its value expires, or {@link Value#NEVER}. */
+    public long expiresAtMillis() {
+        return content == null ? Value.NEVER : content.expiresAtMillis();
+    }
+
+    /** The state after its value has expired. Snapshots compare versions, so it has a new one. */
+    RegisterState expired() {
+        return new RegisterState(
+                version == null ? null : version.expired(), null, fence, memory, receipts, intent);
+    }
+
     RegisterState with(Receipts others) {
         return new RegisterState(version, content, fence, memory, others, intent);
     }
@@ -109,7 +120,7 @@ public record RegisterState(
     RegisterState outline() {
         return new RegisterState(
                 version,
-                isPresent() ? LEFT_OUT : null,
+                content == null ? null : LEFT_OUT.expiringAt(content.expiresAtMillis()),
                 fence,
                 memory,
                 receipts,
@@ -117,6 +128,7 @@ public record RegisterState(
     }
 
     boolean lacksValue() {
-        return LEFT_OUT.equals(content) || (intent != null && LEFT_OUT.equals(intent.next()));
+        return (content != null && content.contentType().equals(LEFT_OUT.contentType()))
+                || (intent != null && LEFT_OUT.equals(intent.next()));
     }
 }

@@ -28,6 +28,13 @@ public record Version(long life, long number) {
         return version.toString().equals(text) ? version : null;
     }
 
+    /**
+     * The version of the delete by which this write's value expires. No write has such a number.
+     */
+    Version expired() {
+        return new Version(life, number | Long.MIN_VALUE);
+    }
+
     /** In the digits 0 to 9 and a to f, and a hyphen. */
     @Override
     public String toString() {

@@ -184,7 +184,8 @@ public final class Replica {
                         request.prefix(),
                         request.after(),
                         Math.clamp(request.limit(), 1, MAX_LISTED),
-                        bucket.conflict() == Conflict.LAST_WRITE_WINS);
+                        bucket.conflict() == Conflict.LAST_WRITE_WINS,
+                        shard.readMillis());
         shard.engine()
                 .scan(
                         listing,

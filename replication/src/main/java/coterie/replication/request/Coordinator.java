@@ -184,18 +184,15 @@ public final class Coordinator {
         return false;
     }
 
-    /** What its client is shown of a read: all siblings, or the one that was written last. */
-    private static Consumer<ReadOutcome> shown(
-            BucketProperties bucket, Consumer<ReadOutcome> listener) {
-        return switch (bucket.conflict()) {
-            case SIBLINGS -> listener;
-            case LAST_WRITE_WINS ->
-                    outcome ->
-                            listener.accept(
-                                    outcome instanceof ReadOutcome.Read read
-                                            ? read.lastWritten()
-                                            : outcome);
-        };
+    /** What a client reads: all siblings or the last written one, unless they have expired. */
+    private Consumer<ReadOutcome> shown(BucketProperties bucket, Consumer<ReadOutcome> listener) {
+        boolean lastWriteWins = bucket.conflict() == BucketProperties.Conflict.LAST_WRITE_WINS;
+        return outcome ->
+                listener.accept(
+                        outcome instanceof ReadOutcome.Read read
+                                ? (lastWriteWins ? read.lastWritten() : read)
+                                        .withoutExpired(shard.readMillis())
+                                : outcome);
     }
 
     public void put(PutRequest request, Consumer<WriteOutcome> listener) {

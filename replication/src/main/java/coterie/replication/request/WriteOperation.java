@@ -138,7 +138,8 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
                         terms.copies(),
                         shard().settings().siblings(),
                         lastWriteWins,
-                        coordinator.forgotten().of(key()));
+                        coordinator.forgotten().of(key()),
+                        shard().clusterClock().millis());
         isLast = lastWriteWins;
         NodeId primary = self.standsInFor();
         Slot slot = primary == null ? new Slot.Own(key()) : new Slot.Hint(primary, key());

@@ -18,7 +18,10 @@ public interface Environment {
      */
     long nanos();
 
-    /** The wall clock in milliseconds since 1970. It may jump, and decides nothing. */
+    /**
+     * The wall clock in milliseconds since 1970. It may jump, so expiry uses {@link ClusterClock}
+     * instead.
+     */
     long wallMillis();
 
     RandomGenerator random();

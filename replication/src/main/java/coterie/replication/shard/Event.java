@@ -83,6 +83,10 @@ public enum Event {
     CONTEXT_SHORTENED,
     /** A node was told to drop a tombstone of which it cannot itself prove that it may go. */
     DROP_REFUSED,
+    /** A replica replaced a record's expired values with tombstones. */
+    RECORD_EXPIRED,
+    /** A replica found a strong key's value due, and saw it deleted. */
+    REGISTER_EXPIRED,
     SCRUB_FOUND_DAMAGE,
     /** A node that goes by an older ring was rejected. */
     OTHER_EPOCH_REFUSED,

@@ -13,6 +13,8 @@ public interface NodePort {
 
     RecordMemoryUsage heldRecords(int shard);
 
+    ClusterClock clock();
+
     /** Whether the node holds the member for alive. */
     boolean isReachable(NodeId member);
 

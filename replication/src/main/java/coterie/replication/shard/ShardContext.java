@@ -7,6 +7,7 @@ import coterie.replication.message.PeerReply;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.storage.StorageEngine;
+import coterie.storage.version.Value;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -70,6 +71,19 @@ public final class ShardContext {
 
     public WatchedClock clock() {
         return clock;
+    }
+
+    public ClusterClock clusterClock() {
+        return node.clock();
+    }
+
+    /**
+     * The time by which reads hide expired values. Hiding destroys nothing, so the wall clock may
+     * stand in for cluster time.
+     */
+    public long readMillis() {
+        long millis = node.clock().millis();
+        return millis == Value.NO_TIME ? environment().wallMillis() : millis;
     }
 
     public RecordMemoryUsage heldRecords() {

@@ -8,6 +8,7 @@ import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.storage.Cell;
 import coterie.storage.Cells;
+import coterie.storage.version.Value;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -69,7 +70,12 @@ record CellAcceptors(long epoch, boolean isSettled, long wallMillis) {
         } else if (after != null && before != null && differ(before, after)) {
             cells.replace(key, new RegisterCell(wallMillis, after).encoded());
         }
+        cells.moveExpiry(key, expiryOf(before), expiryOf(after));
         return answer;
+    }
+
+    private static long expiryOf(@Nullable Register register) {
+        return register == null ? Value.NEVER : register.state().expiresAtMillis();
     }
 
     /** Nearly each step raises the promise, which is quicker to compare than the state. */

@@ -64,10 +64,12 @@ final class IdempotentWrite {
                     case Condition.Unchanged(Version since) -> since.toString();
                 };
         Content content = change.content();
+        String expiry = change.expiryAsSent().isEmpty() ? "" : " " + change.expiryAsSent();
         ByteBuffer digest =
                 content == null
                         ? RequestId.hash(condition, new byte[0])
-                        : RequestId.hash(condition + "/" + content.contentType(), content.bytes());
+                        : RequestId.hash(
+                                condition + expiry + "/" + content.contentType(), content.bytes());
         return new RequestId(name.getLong(), name.getLong(), digest.getLong());
     }
 
@@ -103,6 +105,7 @@ final class IdempotentWrite {
         } else {
             boolean isOpen =
                     outcome instanceof RegisterResult.NotDone
+                            || outcome instanceof RegisterResult.NoTime
                             || outcome instanceof RegisterResult.AskArchive;
             listener.ended(
                     isOpen && mayHaveBegun ? RegisterResult.Unknown.UNKNOWN : outcome, states);

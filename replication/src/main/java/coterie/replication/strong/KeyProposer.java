@@ -112,6 +112,11 @@ final class KeyProposer implements Proposer.Port {
     }
 
     @Override
+    public long clusterMillis() {
+        return shard.clusterClock().requireMillis();
+    }
+
+    @Override
     public AcceptorSet electorate() {
         return StrongPlacement.electorate(shard, key);
     }

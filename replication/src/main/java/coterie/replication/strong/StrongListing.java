@@ -16,6 +16,7 @@ import coterie.replication.register.Ballot;
 import coterie.replication.register.PartitionState;
 import coterie.replication.register.PartitionState.Part;
 import coterie.replication.register.Register;
+import coterie.replication.register.RegisterState;
 import coterie.replication.request.ListingSource;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
@@ -156,6 +157,7 @@ record StrongListing(
             return rejected(request, Reason.NOT_READY);
         }
         List<Listed.Entry> entries = new ArrayList<>(cells.page().entries().size());
+        long nowMillis = shard.readMillis();
         for (CellScan.Entry entry : cells.page().entries()) {
             RegisterCell cell = RegisterCell.ifIntact(entry.cell(), partition);
             if (cell == null) {
@@ -165,17 +167,21 @@ record StrongListing(
             Register register = cell.register();
             boolean isGone = !cell.isOf(partition);
             if (!isGone
-                    && register.state().isPresent()
-                            != register.state().resolved(true).isPresent()) {
+                    && isLive(register.state(), nowMillis)
+                            != isLive(register.state().resolved(true), nowMillis)) {
                 held.put(entries.size(), entry.key());
             }
             entries.add(
                     new Listed.Entry(
                             entry.key().bytes(),
                             isGone ? Ballot.NONE : register.ballot(),
-                            !isGone && register.state().isPresent()));
+                            !isGone && isLive(register.state(), nowMillis)));
         }
         return new Listed(
                 request.id(), request.epoch(), entries, cells.page().resumeAfter() != null);
+    }
+
+    private static boolean isLive(RegisterState state, long nowMillis) {
+        return state.isPresent() && state.expiresAtMillis() > nowMillis;
     }
 }

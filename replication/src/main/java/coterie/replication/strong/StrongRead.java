@@ -43,7 +43,7 @@ final class StrongRead implements AcceptorPoll.Listener {
             Runnable unsettled) {
         this.shard = shard;
         this.electorate = StrongPlacement.electorate(shard, key);
-        this.reading = new QuorumRead(electorate, proposal);
+        this.reading = new QuorumRead(electorate, proposal, shard.clusterClock()::requireMillis);
         this.unsettled = unsettled;
         this.poll = new AcceptorPoll(shard, own, key, timeoutNanos, trace, this);
     }

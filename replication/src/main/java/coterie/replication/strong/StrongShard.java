@@ -14,6 +14,7 @@ import coterie.replication.message.PeerReply;
 import coterie.replication.message.RegisterRequest;
 import coterie.replication.request.ListOperation;
 import coterie.replication.shard.Event;
+import coterie.replication.shard.ExpiryLoop;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transaction.TransactionEnvironment;
 import coterie.replication.transaction.Transactions;
@@ -40,6 +41,7 @@ public final class StrongShard {
     private final RegisterSource source;
     private final RegisterRepair repair;
     private final SweepScheduler sweeps;
+    private final ExpiryLoop expiry;
 
     /**
      * @param all the partitions of the shard
@@ -60,6 +62,7 @@ public final class StrongShard {
         this.source = new RegisterSource(shard, partitions, upkeep);
         this.repair = new RegisterRepair(shard, replica, proposers, transactions.cleanup());
         this.sweeps = new SweepScheduler(shard, all, partitions, repair);
+        this.expiry = new ExpiryLoop(shard, true, new RegisterExpiry(shard, repair, this::step));
     }
 
     /** Carries out a client's request to one key. */
@@ -166,17 +169,20 @@ public final class StrongShard {
     /** Comes to the epoch that the node knows at its start. */
     public void start() {
         partitions.ringChanged();
+        expiry.startIfUpgraded();
     }
 
     /** The shard goes by another epoch. */
     public void ringChanged() {
         partitions.ringChanged();
         sweeps.ringChanged();
+        expiry.startIfUpgraded();
     }
 
     /** The cluster has agreed on something within the epoch. */
     public void agreed() {
         partitions.agreed();
+        expiry.startIfUpgraded();
     }
 
     /** A member that may have missed votes is in reach again. */
@@ -196,6 +202,11 @@ public final class StrongShard {
                 sweeps.unrepairedKeys(),
                 partitions.left(),
                 partitions.lost());
+    }
+
+    /** See {@link ExpiryLoop#overdueMillis}. */
+    public long overdueExpiryMillis() {
+        return expiry.overdueMillis();
     }
 
     private void ready(PartitionId partition) {

@@ -4,8 +4,10 @@ import coterie.replication.api.RegisterOutcome.Seen;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.register.Intent;
 import coterie.replication.register.RegisterState;
+import coterie.replication.register.Version;
 import coterie.replication.shard.Event;
 import coterie.ring.Key;
+import coterie.storage.version.Value;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +48,11 @@ record IntentResolver(DeadlineScope task) {
         new TransactionRecordKey(task, intent.id())
                 .read(stored -> {
                     if (stored != null && stored.isOf(intent.attempt())) {
-                        listener.accept(resolved(seen, stored.record().isCommitted()));
+                        if (stored.record().isOpen()) {
+                            listener.accept(resolved(seen, false));
+                        } else {
+                            ended(key, seen, stored.record().isCommitted(), listener);
+                        }
                     } else {
                         confirmVoid(key, intent, listener);
                     }
@@ -62,11 +68,25 @@ record IntentResolver(DeadlineScope task) {
                 key,
                 again -> {
                     if (again.state().isHeldBy(intent.attempt())) {
-                        listener.accept(resolved(again, false));
+                        ended(key, again, false, listener);
                     } else {
                         interpret(key, again, listener);
                     }
                 });
+    }
+
+    /**
+     * Only a register without an intent can expire, so the intent on an expiring value is removed.
+     */
+    private void ended(Key key, Seen seen, boolean isCommitted, Consumer<Seen> listener) {
+        Seen resolved = resolved(seen, isCommitted);
+        if (resolved.state().expiresAtMillis() == Value.NEVER) {
+            listener.accept(resolved);
+        } else {
+            Version attempt = Objects.requireNonNull(seen.state().intent()).attempt();
+            task.insist(
+                    key, new StrongRequest.Resolve(attempt, isCommitted), _ -> read(key, listener));
+        }
     }
 
     private static Seen resolved(Seen seen, boolean isCommitted) {

@@ -65,9 +65,16 @@ record TransactionRecord(long digest, Version attempt, Status status, List<Key> 
             Value next = part.next();
             encode(out, part.key());
             StrongCodec.encode(out, part.condition());
-            out.u8(next == null ? 0 : 1);
+            if (part.expiryAsSent().isEmpty()) {
+                out.u8(next == null ? 0 : 1);
+            } else {
+                out.u8(2);
+                out.text(part.expiryAsSent());
+            }
             if (next != null) {
-                VersionCodec.encode(out, next);
+                VersionCodec.encode(
+                        out,
+                        next instanceof Content content ? content.expiringAt(Value.NEVER) : next);
             }
         }
         return RequestId.hash(request.id(), out.toBytes()).getLong();

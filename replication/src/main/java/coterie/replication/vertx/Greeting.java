@@ -48,7 +48,7 @@ record Greeting(
     /** Its operator keeps the way back open, so nothing new is to be agreed on yet. */
     static final long HOLDS_UPGRADE = 4;
 
-    /** It understands cluster metadata of format 5. */
+    /** It understands all that version 0.3.0 added: cluster metadata of format 5, and expiry. */
     static final long METADATA_5 = 8;
 
     /** The optional abilities of this build. */

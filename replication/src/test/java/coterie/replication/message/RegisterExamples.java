@@ -1,5 +1,6 @@
 package coterie.replication.message;
 
+import coterie.storage.version.Value;
 import coterie.replication.api.Failure;
 import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.StrongOutcome;
@@ -56,7 +57,7 @@ final class RegisterExamples {
     }
 
     private static Content content(SplittableGenerator random) {
-        return new Content("text/plain", BYTES.from(random));
+        return new Content("text/plain", BYTES.from(random), random.nextBoolean() ? Value.NEVER : random.nextLong(Value.MAX_EXPIRY_MILLIS));
     }
 
     private static @Nullable Content maybe(SplittableGenerator random) {
@@ -142,7 +143,7 @@ final class RegisterExamples {
         return switch (random.nextInt(3)) {
             case 0 -> new StrongRequest.Intend(intent(random), condition);
             case 1 -> new StrongRequest.Resolve(version(random), random.nextBoolean());
-            default -> new Change(condition, maybe(random), id);
+            default -> new Change(condition, maybe(random), id, "30m");
         };
     }
 

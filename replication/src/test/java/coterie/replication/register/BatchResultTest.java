@@ -3,6 +3,7 @@ package coterie.replication.register;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.storage.version.Content;
+import coterie.storage.version.Value;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -20,7 +21,9 @@ class BatchResultTest {
     private RegisterState state = RegisterState.absent(Ballot.NONE);
 
     private RegisterResult judge(RegisterOperation wish) {
-        BatchResult judged = BatchResult.of(List.of(new Proposal(wish, _ -> {})), state, BALLOT);
+        BatchResult judged =
+                BatchResult.of(
+                        List.of(new Proposal(wish, _ -> {})), state, BALLOT, () -> Value.NO_TIME);
         state = judged.after();
         return judged.outcomes().getFirst();
     }

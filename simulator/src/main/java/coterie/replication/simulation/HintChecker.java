@@ -9,6 +9,7 @@ import coterie.storage.CoordinatedWrite;
 import coterie.storage.DiscardCorruptHint;
 import coterie.storage.DropRecord;
 import coterie.storage.ExpireHint;
+import coterie.storage.FreeExpired;
 import coterie.storage.Hint;
 import coterie.storage.MarkHintExpirable;
 import coterie.storage.Merge;
@@ -181,6 +182,7 @@ final class HintChecker {
             case StoreWriteAsHint _,
                     Merge _,
                     Purge _,
+                    FreeExpired _,
                     DropRecord _,
                     RemoveDeliveredHint _,
                     ExpireHint _,

@@ -67,6 +67,11 @@ final class ObservedEngine implements StorageEngine {
 
     @Override
     public void update(List<CommitStep> steps) {
+        Interceptor test = cluster.interceptor();
+        if (test.owns(steps.getFirst().slot().key())) {
+            engine.update(steps.stream().map(step -> test.step(node, step)).toList());
+            return;
+        }
         UpdateOutcome unasked = sabotage.unasked(steps.getFirst().update());
         if (unasked != null) {
             mailbox.post(() -> steps.getFirst().listener().completed(unasked));
@@ -196,6 +201,9 @@ final class ObservedEngine implements StorageEngine {
     }
 
     private Consumer<RecordLookup> observed(Key key, Consumer<RecordLookup> listener) {
+        if (cluster.interceptor().owns(key)) {
+            return listener;
+        }
         return found -> {
             RecordLookup held = engineSabotage.trusted(found);
             cluster.history(key).examine(held.siblings(), "the replica " + node);
@@ -225,7 +233,12 @@ final class ObservedEngine implements StorageEngine {
 
     @Override
     public <P> void scan(TableScan<P> scan, Consumer<@Nullable P> listener) {
-        engine.scan(scan, page -> listener.accept(engineSabotage.shown(scan, page)));
+        cluster.interceptor()
+                .scan(
+                        node,
+                        engine,
+                        scan,
+                        page -> listener.accept(engineSabotage.shown(scan, page)));
     }
 
     @Override
@@ -236,6 +249,11 @@ final class ObservedEngine implements StorageEngine {
     @Override
     public void rehash(Rehash rehash, Consumer<Rehash.@Nullable Step> listener) {
         engine.rehash(rehash, listener);
+    }
+
+    @Override
+    public boolean hasExpiries() {
+        return engine.hasExpiries();
     }
 
     @Override

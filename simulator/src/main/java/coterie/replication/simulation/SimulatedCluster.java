@@ -56,6 +56,7 @@ final class SimulatedCluster {
     private final Set<CoverageEvent> mishaps = EnumSet.noneOf(CoverageEvent.class);
     private BooleanSupplier changing = () -> false;
     private BooleanSupplier plotted = () -> false;
+    private Interceptor interceptor = Interceptor.NONE;
     private boolean hasStrongKeys;
     private boolean healing;
     private int answered;
@@ -307,6 +308,14 @@ final class SimulatedCluster {
             throw new IllegalArgumentException("no client has business with " + key);
         }
         return made;
+    }
+
+    Interceptor interceptor() {
+        return interceptor;
+    }
+
+    void intercept(Interceptor by) {
+        interceptor = by;
     }
 
     HintChecker keptHints() {

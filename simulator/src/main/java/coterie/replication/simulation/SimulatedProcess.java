@@ -179,7 +179,8 @@ final class SimulatedProcess {
             return;
         }
         Message wanted = sabotage.ofTheRing().outgoing(to, sane(message));
-        Message said = wanted == null ? null : sabotage.outgoing(to, wanted);
+        Message faulty = wanted == null ? null : sabotage.outgoing(to, wanted);
+        Message said = faulty == null ? null : cluster.interceptor().outgoing(self(), to, faulty);
         if (said == null) {
             return;
         }

@@ -3,6 +3,7 @@ package coterie.replication.cluster;
 import coterie.consensus.LogState;
 import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.message.TransferStatus;
+import coterie.replication.shard.ClusterClock;
 import coterie.replication.shard.RingSettings;
 import coterie.ring.Epoch;
 import coterie.ring.MemberState;
@@ -29,6 +30,7 @@ final class Understudy implements MetadataLogListener, RingPort {
     int looks;
 
     private final Rehearsal rehearsal;
+    private final ClusterClock clock;
     private final RandomGenerator chance;
     private @Nullable ClusterMetadata adopted;
     private @Nullable Epoch fetching;
@@ -43,6 +45,7 @@ final class Understudy implements MetadataLogListener, RingPort {
                 new FakeEnvironment(
                         rehearsal.time, chance, (to, message) -> rehearsal.send(self, to, message));
         environment.setClock(chance.nextLong(), new Clock(chance.nextInt(-10_000, 10_000)));
+        this.clock = new ClusterClock(environment::nanos);
         this.metadataLog = new MetadataLog(self, found, this::save, environment, this);
         this.duties =
                 new RingController(
@@ -192,6 +195,11 @@ final class Understudy implements MetadataLogListener, RingPort {
         looks++;
         return rehearsal.isReachable(self, member)
                 && (!rehearsal.nonVotersSeemUnreachable || metadataLog.voters().contains(member));
+    }
+
+    @Override
+    public ClusterClock clock() {
+        return clock;
     }
 
     @Override

@@ -1,6 +1,7 @@
 package coterie.replication.register;
 
 import coterie.ring.Key;
+import coterie.storage.version.Value;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -29,7 +30,8 @@ public final class IdealRegisters {
                 BatchResult.of(
                         List.of(new Proposal(wish, _ -> {})),
                         state(key),
-                        new Ballot(1, ++rounds, 1));
+                        new Ballot(1, ++rounds, 1),
+                        () -> Value.NO_TIME);
         if (judged.isChange()) {
             states.put(key, judged.after());
         }

@@ -1,6 +1,7 @@
 package coterie.replication.register;
 
 import coterie.ring.NodeId;
+import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -120,7 +121,7 @@ final class NodeProposers {
         private final Map<NodeId, AcceptorReply.Known> heard = new TreeMap<>();
 
         Joined(String key, AcceptorSet electorate, Proposal proposal) {
-            super(electorate, proposal);
+            super(electorate, proposal, () -> Value.NO_TIME);
             this.key = key;
         }
 

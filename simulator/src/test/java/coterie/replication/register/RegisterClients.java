@@ -126,7 +126,7 @@ final class RegisterClients {
             return;
         }
         switch (outcome) {
-            case RegisterResult.NotDone _ -> request.isNothingDone = true;
+            case RegisterResult.NotDone _, RegisterResult.NoTime _ -> request.isNothingDone = true;
             case RegisterResult.Unknown _ ->
                     request.isNothingDone = cluster.has(RegisterFault.SURE_FAILURE);
             case RegisterResult.Found _,
@@ -174,6 +174,7 @@ final class RegisterClients {
             case RegisterResult.Fenced _ -> new Ended(at, false, Linearizability.FENCED);
             case RegisterResult.Written _ -> new Ended(at, true, 0);
             case RegisterResult.Unknown _,
+                    RegisterResult.NoTime _,
                     RegisterResult.NotDone _,
                     RegisterResult.IdInUse _,
                     RegisterResult.AskArchive _ ->

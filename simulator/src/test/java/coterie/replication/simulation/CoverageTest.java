@@ -20,14 +20,16 @@ class CoverageTest {
     /**
      * Takes 65,536 forwarded writes within a minute: {@code ForwardedRequestsTest} sees it; or more
      * members, or a relay with more to do: {@code GossiperTest} sees it; or a word that comes too
-     * late: {@code RepairTest}.
+     * late: {@code RepairTest}; or values that expire: {@code ExpirySimulationTest}.
      */
     private static final Set<Event> SEEN_ELSEWHERE =
             EnumSet.of(
                     Event.FORWARD_FORGOTTEN,
                     Event.RUMOURS_HELD_BACK,
                     Event.RELAY_REFUSED,
-                    Event.DROP_REFUSED);
+                    Event.DROP_REFUSED,
+                    Event.RECORD_EXPIRED,
+                    Event.REGISTER_EXPIRED);
 
     /** Runs that change the ring see to it. */
     private static final Set<Event> OF_CHANGES =

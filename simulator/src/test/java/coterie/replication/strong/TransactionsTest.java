@@ -119,6 +119,7 @@ class TransactionsTest {
                                                 StrongRequest.Change(
                                                         Condition.Unchanged _,
                                                         _,
+                                                        _,
                                                         _)))));
         String id = elsewhere("t", Transactions::recordOf);
         List<TransactionOutcome> heard = begin("n1", id, fence, parts);

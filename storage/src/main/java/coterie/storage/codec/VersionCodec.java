@@ -26,6 +26,8 @@ public final class VersionCodec {
     private static final int MIN_SIBLING_BYTES = MIN_DOT_BYTES + Long.BYTES + 1;
     private static final int TOMBSTONE = 0;
     private static final int CONTENT = 1;
+    private static final int EXPIRING_CONTENT = 2;
+    private static final int EXPIRED = 3;
 
     private VersionCodec() {}
 
@@ -132,14 +134,16 @@ public final class VersionCodec {
 
     /** Writes a value. */
     public static void encode(Output out, Value value) {
-        switch (value) {
-            case Tombstone _ -> out.u8(TOMBSTONE);
-            case Content content -> {
-                out.u8(CONTENT);
-                out.text(content.contentType());
-                out.varint(content.bytes().length);
-                out.bytes(content.bytes());
-            }
+        if (value.hasExpiry()) {
+            out.u8(value instanceof Content ? EXPIRING_CONTENT : EXPIRED);
+            out.u64(value.expiresAtMillis());
+        } else {
+            out.u8(value instanceof Content ? CONTENT : TOMBSTONE);
+        }
+        if (value instanceof Content content) {
+            out.text(content.contentType());
+            out.varint(content.bytes().length);
+            out.bytes(content.bytes());
         }
     }
 
@@ -148,12 +152,22 @@ public final class VersionCodec {
         int kind = in.u8();
         return switch (kind) {
             case TOMBSTONE -> Tombstone.TOMBSTONE;
-            case CONTENT -> {
+            case EXPIRED -> new Tombstone(decodeExpiry(in));
+            case CONTENT, EXPIRING_CONTENT -> {
+                long expiresAtMillis = kind == CONTENT ? Value.NEVER : decodeExpiry(in);
                 String contentType = in.text();
-                yield new Content(contentType, in.bytes(in.count(1)));
+                yield new Content(contentType, in.bytes(in.count(1)), expiresAtMillis);
             }
             default -> throw new MalformedException("a value of the unknown kind " + kind);
         };
+    }
+
+    private static long decodeExpiry(Input in) throws MalformedException {
+        long millis = in.u64();
+        if (millis < 0 || millis > Value.MAX_EXPIRY_MILLIS) {
+            throw new MalformedException("an expiry time of " + millis + " ms");
+        }
+        return millis;
     }
 
     /** Writes siblings with their context. */

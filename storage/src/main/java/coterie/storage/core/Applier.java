@@ -7,6 +7,7 @@ import coterie.storage.Cells;
 import coterie.storage.Change;
 import coterie.storage.CommitStep;
 import coterie.storage.CoordinatedWrite;
+import coterie.storage.FreeExpired;
 import coterie.storage.Purge;
 import coterie.storage.RecordLookup;
 import coterie.storage.Slot;
@@ -20,10 +21,12 @@ import coterie.storage.core.UpdateQueue.PendingCells;
 import coterie.storage.core.UpdateQueue.QueuedRepairChange;
 import coterie.storage.core.UpdateQueue.Work;
 import coterie.storage.table.BufferedCells;
+import coterie.storage.table.ExpiryRows;
 import coterie.storage.table.SideTableSummary;
 import coterie.storage.table.SideTransaction;
 import coterie.storage.table.StagedChange;
 import coterie.storage.version.DivergedException;
+import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
@@ -233,6 +236,20 @@ final class Applier {
         byte[] recordKey = KeyCodec.recordKey(partitioner.of(key), key);
         RecordLookup held = held(recordKey, snapshot);
         Change change = update.apply(held, dots);
+        StagedChange staged = stage(key, recordKey, held, change, snapshot);
+        if (update instanceof FreeExpired free) {
+            return new StagedChange(
+                    change,
+                    () -> {
+                        moveExpiry(recordKey, free.rowMillis(), Value.NEVER);
+                        staged.carryOut().run();
+                    });
+        }
+        return staged;
+    }
+
+    private StagedChange stage(
+            Key key, byte[] recordKey, RecordLookup held, Change change, ReadView snapshot) {
         return switch (change) {
             case Change.Store(StoredRecord record, var _) ->
                     new StagedChange(change, () -> put(key, recordKey, record, held, snapshot));
@@ -250,7 +267,14 @@ final class Applier {
     private void remove(Key key, byte[] recordKey, RecordLookup held, ReadView snapshot) {
         group.list(KeyCodec.listingKeyOf(recordKey), false);
         group.put(key, recordKey, null, held);
+        moveExpiry(recordKey, held.siblings().nextExpiryMillis(), Value.NEVER);
         side(snapshot).unlist(recordKey);
+    }
+
+    private void moveExpiry(byte[] recordKey, long fromMillis, long toMillis) {
+        if (fromMillis != toMillis) {
+            ExpiryRows.move(group.changing(), false, recordKey, fromMillis, toMillis);
+        }
     }
 
     private RecordLookup held(byte[] recordKey, ReadView snapshot) {
@@ -266,6 +290,10 @@ final class Applier {
             group.list(KeyCodec.listingKeyOf(recordKey), true);
         }
         group.put(key, recordKey, record, held);
+        moveExpiry(
+                recordKey,
+                held.siblings().nextExpiryMillis(),
+                record.siblings().nextExpiryMillis());
         if (Purge.awaits(record, settings.keptIdle())) {
             side(snapshot).list(key, recordKey, record);
         } else if (held instanceof RecordLookup.Damaged

@@ -225,6 +225,11 @@ public final class Engine implements StorageEngine {
     }
 
     @Override
+    public boolean hasExpiries() {
+        return groups.ledger().hasExpiries();
+    }
+
+    @Override
     public List<HintCount> hintCounts() {
         return List.copyOf(groups.ledger().hints().values());
     }

@@ -100,10 +100,10 @@ final class Memtable implements Overlay {
      * The rows in flush order: table by table and sorted by key, so that adjacent rows share pages.
      *
      * <p>If the log is corrupt, the tables may be left with any prefix of these rows. The order
-     * therefore keeps three invariants. A key is in the listing index for as long as its record
-     * exists. A tombstone is stored together with its row in the purge index. A hint is in the
-     * order index for as long as it exists, and is removed only after its pending repair has been
-     * stored.
+     * therefore keeps four invariants. An expiring value has its row in the expiry index. A key is
+     * in the listing index for as long as its record exists. A tombstone is stored together with
+     * its row in the purge index. A hint is in the order index for as long as it exists, and is
+     * removed only after its pending repair has been stored.
      */
     final class Batch {
 
@@ -114,8 +114,10 @@ final class Memtable implements Overlay {
 
         private Batch() {
             add(ShardTable.LISTING, isRemoved -> !isRemoved);
+            add(ShardTable.EXPIRIES, isRemoved -> !isRemoved);
             add(ShardTable.RECORDS);
             add(ShardTable.CELLS);
+            add(ShardTable.EXPIRIES, isRemoved -> isRemoved);
             add(ShardTable.CELL_LISTING);
             add(ShardTable.OWED);
             add(ShardTable.HINT_ORDER, isRemoved -> !isRemoved);

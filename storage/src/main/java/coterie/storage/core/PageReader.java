@@ -6,6 +6,7 @@ import coterie.ring.PartitionId;
 import coterie.storage.Cell;
 import coterie.storage.CellListing;
 import coterie.storage.CellScan;
+import coterie.storage.ExpiryScan;
 import coterie.storage.Hint;
 import coterie.storage.HintLookup;
 import coterie.storage.HintScan;
@@ -20,6 +21,7 @@ import coterie.storage.codec.HintCodec;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.table.CellRows;
+import coterie.storage.table.ExpiryRows;
 import coterie.storage.table.RowKeys;
 import coterie.storage.table.Rows;
 import coterie.storage.table.ShardTable;
@@ -122,6 +124,7 @@ final class PageReader {
                     case Listing listing -> keys(listing);
                     case HintScan scan -> hints(scan, unreadable);
                     case TombstoneScan scan -> tombstones(scan);
+                    case ExpiryScan scan -> expiries(scan);
                     case CellScan scan -> cells(scan);
                     case CellListing listing -> listedCells(listing);
                 };
@@ -229,6 +232,31 @@ final class PageReader {
                 (row, value) -> {
                     Key key = ReadView.keyOf(row);
                     return new Decoded<>(SideReader.entry(key, value), key, 0);
+                });
+    }
+
+    private Page<ExpiryScan.Entry, ExpiryScan.Entry> expiries(ExpiryScan scan) {
+        byte[] prefix = ExpiryRows.prefix(scan.ofCells());
+        ExpiryScan.Entry after = scan.after();
+        byte[] from =
+                after == null
+                        ? prefix
+                        : MergingCursor.behind(
+                                ExpiryRows.key(
+                                        scan.ofCells(),
+                                        after.expiresAtMillis(),
+                                        KeyCodec.recordKey(after.partition(), after.key())));
+        return walk(
+                new Range(
+                        ShardTable.EXPIRIES,
+                        prefix,
+                        from,
+                        row -> ExpiryRows.isDue(row, scan.untilMillis())),
+                scan.maxRows(),
+                Long.MAX_VALUE,
+                (row, _) -> {
+                    ExpiryScan.Entry entry = ExpiryRows.decode(row);
+                    return new Decoded<>(entry, entry, 0);
                 });
     }
 

@@ -79,6 +79,15 @@ public final class BufferedCells implements Cells {
         }
     }
 
+    @Override
+    public void moveExpiry(Key key, long fromMillis, long toMillis) {
+        if (fromMillis != toMillis) {
+            check(key);
+            ExpiryRows.move(
+                    changes.get(), true, KeyCodec.recordKey(partition, key), fromMillis, toMillis);
+        }
+    }
+
     private void list(Key key, boolean listed) {
         byte[] rowKey = RowKeys.listing(partition, key.bucket(), key.bytes());
         boolean isListed = rows.get(ShardTable.CELL_LISTING, rowKey) != null;

@@ -26,11 +26,13 @@ public enum ShardTable {
     /** By partition that partition's own cell, and by record key the cell under the key. */
     CELLS(8, "cells"),
     /** The keys of listed cells by (partition, bucket, key). */
-    CELL_LISTING(9, "cell-listing");
+    CELL_LISTING(9, "cell-listing"),
+    /** The records and cells that have a value to free, by (kind, expiry time, record key). */
+    EXPIRIES(10, "expiries");
 
     /** Those that hold what a shard keeps beside its records. */
     public static final List<ShardTable> BESIDE =
-            List.of(HINTS, HINT_ORDER, TOMBSTONES, OWED, CELLS, CELL_LISTING);
+            List.of(HINTS, HINT_ORDER, TOMBSTONES, OWED, CELLS, CELL_LISTING, EXPIRIES);
 
     private final int number;
     private final String tableName;

@@ -25,18 +25,21 @@ import java.util.function.LongSupplier;
  * @param heads the last known position of each target's oldest hint in the order index. The next
  *     search starts there; otherwise each commit would scan all delivered hints that are still in
  *     LMDB
+ * @param hasExpiries whether the expiry index has had a row since the shard was opened
  */
 public record SideTableSummary(
         SortedMap<NodeId, HintCount> hints,
         SortedMap<PendingRepair, Long> owed,
-        Map<NodeId, byte[]> heads) {
+        Map<NodeId, byte[]> heads,
+        boolean hasExpiries) {
 
     /** Of empty tables. */
     public static final SideTableSummary EMPTY =
             new SideTableSummary(
                     Collections.unmodifiableSortedMap(new TreeMap<>()),
                     Collections.unmodifiableSortedMap(new TreeMap<>()),
-                    Map.of());
+                    Map.of(),
+                    false);
 
     /** Sums up the tables, once, when the shard is opened: a walk over the order of hints. */
     public static SideTableSummary load(Rows rows) {
@@ -64,10 +67,19 @@ public record SideTableSummary(
                     }
                     return true;
                 });
+        boolean[] hasExpiries = {false};
+        rows.walk(
+                ShardTable.EXPIRIES,
+                new byte[] {0},
+                (_, _) -> {
+                    hasExpiries[0] = true;
+                    return false;
+                });
         return new SideTableSummary(
                 Collections.unmodifiableSortedMap(hints),
                 Collections.unmodifiableSortedMap(owed),
-                Map.of());
+                Map.of(),
+                hasExpiries[0]);
     }
 
     /**
@@ -120,7 +132,11 @@ public record SideTableSummary(
                         newOwed.put(decoded(key), ByteBuffer.wrap(value).getLong());
                     }
                 });
-        return new SideTableSummary(newHints, Collections.unmodifiableSortedMap(newOwed), newHeads);
+        return new SideTableSummary(
+                newHints,
+                Collections.unmodifiableSortedMap(newOwed),
+                newHeads,
+                hasExpiries || !changes.rows(ShardTable.EXPIRIES).isEmpty());
     }
 
     private static PendingRepair decoded(byte[] key) {

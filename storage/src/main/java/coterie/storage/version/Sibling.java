@@ -14,4 +14,9 @@ public record Sibling(Dot dot, long writtenAtMillis, Value value) {
     public boolean isTombstone() {
         return value instanceof Tombstone;
     }
+
+    /** The tombstone that replaces this sibling's value after its expiry. */
+    Sibling freed() {
+        return new Sibling(dot, writtenAtMillis, new Tombstone(value.expiresAtMillis()));
+    }
 }

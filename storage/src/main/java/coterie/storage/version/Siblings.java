@@ -87,15 +87,20 @@ public final class Siblings {
      * What both sides know: a sibling that both hold stays, one that a single side holds stays
      * unless the other side's context covers its dot, for then it was superseded there.
      *
-     * @throws DivergedException if both contexts are equal and the siblings are not, or if one dot
-     *     stands for two values; no correct history brings that about
+     * @throws DivergedException if both contexts are equal and the siblings without an expiry are
+     *     not, or if one dot stands for two values; no correct history brings that about
      */
     public Siblings merge(Siblings other) {
         if (context.equals(other.context)) {
-            if (!values.equals(other.values)) {
+            if (values.equals(other.values)) {
+                return this;
+            }
+            // Replicas free and drop expired siblings without changing the context.
+            if (!withoutExpired(Value.MAX_EXPIRY_MILLIS)
+                    .values
+                    .equals(other.withoutExpired(Value.MAX_EXPIRY_MILLIS).values)) {
                 throw new DivergedException(this, other);
             }
-            return this;
         }
         List<Sibling> merged = new ArrayList<>(values.size() + other.values.size());
         int mine = 0;
@@ -103,10 +108,7 @@ public final class Siblings {
         while (mine < values.size() || theirs < other.values.size()) {
             int order = compareNext(mine, other.values, theirs);
             if (order == 0) {
-                if (!values.get(mine).equals(other.values.get(theirs))) {
-                    throw new DivergedException(this, other);
-                }
-                merged.add(values.get(mine));
+                merged.add(mergeSameDot(values.get(mine), other.values.get(theirs), other));
             } else if (order < 0) {
                 addUnlessCovered(merged, values.get(mine), other.context);
             } else {
@@ -116,6 +118,18 @@ public final class Siblings {
             theirs += order >= 0 ? 1 : 0;
         }
         return new Siblings(context.join(other.context), List.copyOf(merged));
+    }
+
+    /** The tombstone of an expired value wins over that value. */
+    private Sibling mergeSameDot(Sibling mine, Sibling theirs, Siblings other) {
+        if (mine.equals(theirs)) {
+            return mine;
+        }
+        if (mine.value().hasExpiry()
+                && (mine.equals(theirs.freed()) || theirs.equals(mine.freed()))) {
+            return mine.freed();
+        }
+        throw new DivergedException(this, other);
     }
 
     /** Which of two sorted lists has the smaller dot next; one that has ended has none. */
@@ -164,6 +178,48 @@ public final class Siblings {
     public Siblings lastWrittenAlone() {
         Sibling last = values.size() < 2 ? null : lastWritten();
         return last == null ? this : new Siblings(context, List.of(last));
+    }
+
+    /** The same context without the siblings that have expired by this time. */
+    public Siblings withoutExpired(long nowMillis) {
+        for (int i = 0; i < values.size(); i++) {
+            if (values.get(i).value().isExpiredAt(nowMillis)) {
+                return new Siblings(
+                        context,
+                        values.stream()
+                                .filter(one -> !one.value().isExpiredAt(nowMillis))
+                                .toList());
+            }
+        }
+        return this;
+    }
+
+    /** The same, with tombstones in place of the values that have expired by this time. */
+    public Siblings freeExpired(long nowMillis) {
+        return new Siblings(
+                context,
+                values.stream()
+                        .map(one -> one.value().isExpiredAt(nowMillis) ? one.freed() : one)
+                        .toList());
+    }
+
+    /** The earliest expiry time of a value that has not been freed, or {@link Value#NEVER}. */
+    public long nextExpiryMillis() {
+        long next = Value.NEVER;
+        for (int i = 0; i < values.size(); i++) {
+            if (values.get(i).value() instanceof Content content) {
+                next = Math.min(next, content.expiresAtMillis());
+            }
+        }
+        return next;
+    }
+
+    /**
+     * What a client reads at this time. The last write is chosen first, or a value that had lost to
+     * it would reappear when it expires.
+     */
+    public Siblings visibleAt(long nowMillis, boolean lastWriteWins) {
+        return (lastWriteWins ? lastWrittenAlone() : this).withoutExpired(nowMillis);
     }
 
     /**

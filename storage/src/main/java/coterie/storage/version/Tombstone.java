@@ -1,14 +1,29 @@
 package coterie.storage.version;
 
 /**
- * The marker of a delete. It is stored as a sibling, so that a delete replicates and merges like
- * any other write.
+ * The marker of a delete, or what remains of an expired value. It is stored as a sibling, so that
+ * it replicates and merges like any other write.
+ *
+ * @param expiresAtMillis that of the value that it replaces under the same dot, or {@link #NEVER}
+ *     for a delete
  */
-public enum Tombstone implements Value {
-    TOMBSTONE;
+public record Tombstone(long expiresAtMillis) implements Value {
+    /** The marker of a delete. */
+    public static final Tombstone TOMBSTONE = new Tombstone(NEVER);
 
     @Override
     public int sizeBytes() {
         return 0;
+    }
+
+    /** Some replica has already freed the value, so the time does not matter. */
+    @Override
+    public boolean isExpiredAt(long nowMillis) {
+        return hasExpiry();
+    }
+
+    @Override
+    public String toString() {
+        return hasExpiry() ? "EXPIRED at " + expiresAtMillis : "TOMBSTONE";
     }
 }

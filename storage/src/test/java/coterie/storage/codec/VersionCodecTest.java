@@ -6,9 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
 import coterie.storage.version.CausalContext;
+import coterie.storage.version.Content;
 import coterie.storage.version.Siblings;
+import coterie.storage.version.Tombstone;
+import coterie.storage.version.Value;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class VersionCodecTest {
@@ -38,6 +42,25 @@ class VersionCodecTest {
                     assertThat(VersionCodec.decodeSiblings(in)).isEqualTo(siblings);
                     assertThat(in.remaining()).isZero();
                 });
+    }
+
+    @Test
+    void expiringValuesHaveTheirOwnKindsAndA64BitTime() throws MalformedException {
+        long in2100 = 4_102_444_800_000L;
+        Map<String, Value> layouts =
+                Map.of(
+                        "02000003bb2cc3d80001740107",
+                        new Content("t", new byte[] {7}, in2100),
+                        "03000003bb2cc3d800",
+                        new Tombstone(in2100));
+        for (Map.Entry<String, Value> layout : layouts.entrySet()) {
+            Output out = new Output();
+            VersionCodec.encode(out, layout.getValue());
+            assertThat(HexFormat.of().formatHex(out.toBytes())).isEqualTo(layout.getKey());
+            assertThat(VersionCodec.decodeValue(hex(layout.getKey()))).isEqualTo(layout.getValue());
+        }
+        assertThatThrownBy(() -> VersionCodec.decodeValue(hex("03 7fffffffffffffff")))
+                .hasMessageContaining("an expiry time");
     }
 
     @Test
@@ -73,9 +96,9 @@ class VersionCodecTest {
                 .isInstanceOf(MalformedException.class);
         assertThatThrownBy(() -> VersionCodec.decodeValue(hex("01 00 FFFFFFFF07 00")))
                 .isInstanceOf(MalformedException.class);
-        assertThatThrownBy(() -> VersionCodec.decodeValue(hex("02")))
+        assertThatThrownBy(() -> VersionCodec.decodeValue(hex("04")))
                 .isInstanceOf(MalformedException.class)
-                .hasMessageContaining("unknown kind 2");
+                .hasMessageContaining("unknown kind 4");
     }
 
     @Test

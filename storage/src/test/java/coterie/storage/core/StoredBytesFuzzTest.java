@@ -8,12 +8,15 @@ import coterie.ring.PartitionId;
 import coterie.ring.property.Fuzz;
 import coterie.storage.codec.CellCodec;
 import coterie.storage.codec.HintCodec;
+import coterie.storage.codec.Input;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
 import coterie.storage.codec.PendingRepairCodec;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.codec.TreeCodec;
+import coterie.storage.codec.VersionCodec;
+import coterie.storage.table.ExpiryRows;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -63,6 +66,9 @@ class StoredBytesFuzzTest {
     void valuesAreReadOrRejected() throws IOException {
         fuzz(golden("record-1-two-siblings"), bytes -> RecordCodec.decode(sealed(bytes)));
         fuzz(golden("hint-1"), HintCodec::decode);
+        fuzz(
+                HexFormat.of().parseHex("02000003bb2cc3d80001740107"),
+                bytes -> VersionCodec.decodeValue(new Input(bytes)));
         fuzz(golden("trees-1"), bytes -> TreeCodec.decode(sealed(bytes)));
         fuzz(CellCodec.encode(STATE), CellCodec::decode);
         fuzz(STATE, bytes -> ShardState.decode(sealed(bytes)));
@@ -75,6 +81,7 @@ class StoredBytesFuzzTest {
         byte[] record = KeyCodec.recordKey(new PartitionId(1), KEY);
         fuzz(hint.toBytes(), KeyCodec::decodeHintKey);
         fuzz(record, KeyCodec::decodeRecordKey);
+        fuzz(ExpiryRows.key(true, 7, record), row -> ExpiryRows.decode(row.array()));
         fuzz(
                 ByteBuffer.allocate(14 + record.length)
                         .putLong(1)

@@ -1,0 +1,35 @@
+package coterie.cli;
+
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options for the expiry of a written value. The node validates them. */
+final class ExpiryOptions {
+    @Option(
+            names = "--ttl",
+            paramLabel = "TIME",
+            description = "the time to live, 1s to 36500d; none overrides the bucket's default")
+    private @Nullable String ttl;
+
+    @Option(
+            names = "--expires",
+            paramLabel = "WHEN",
+            description = "the time of expiry, such as 2027-01-31T12:00:00Z")
+    private @Nullable String expires;
+
+    boolean areGiven() {
+        return ttl != null || expires != null;
+    }
+
+    void addTo(Map<String, String> headers) {
+        ClientOptions.Consistency.put(headers, "Coterie-TTL", ttl);
+        ClientOptions.Consistency.put(headers, "Coterie-Expires", expires);
+    }
+
+    /** Fails if the node has ignored the expiry of a successful write. */
+void check(ApiClient.ApiResponse response) { if (areGiven() && !"none".equals(ttl) && response.expires() == null) { throw ignored(); } }
+
+/** A node of version 0.2.0 ignores the headers without an error. */
+static ProblemException ignored() { return new ProblemException("unsupported: the value was stored without its expiry, because the node is too old"); }
+}

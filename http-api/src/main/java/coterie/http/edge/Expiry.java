@@ -1,0 +1,172 @@
+package coterie.http.edge;
+
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.Failure;
+import coterie.replication.cluster.ClusterView;
+import coterie.storage.version.Value;
+import coterie.text.Quantities;
+import io.vertx.core.MultiMap;
+import io.vertx.core.http.HttpHeaders;
+import java.time.DateTimeException;
+import java.time.OffsetDateTime;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The expiry that a write asks for: a time to live, a point in time, none, or the bucket's default.
+ *
+ * @param asSent the client's text, or empty for the bucket's default
+ * @param ttlMillis the time to live, or 0 if there is none
+ * @param atMillis the point in time, or {@link Value#NEVER}
+ */
+public record Expiry(String asSent, long ttlMillis, long atMillis) {
+    public static final CharSequence TTL = HttpHeaders.createOptimized("Coterie-TTL");
+    public static final CharSequence EXPIRES = HttpHeaders.createOptimized("Coterie-Expires");
+
+    public static final Expiry OF_BUCKET = new Expiry("", 0, Value.NEVER);
+
+    private static final Pattern RFC_3339 =
+            Pattern.compile(
+                    "(?i)\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\d(\\.\\d{1,9})?(Z|[+-]\\d\\d:\\d\\d)");
+    private static final int SHOWN_LENGTH = 80;
+    private static final int MAX_STRAY_BODY_BYTES = 4_096;
+
+    /** Parses the headers of a write. */
+    public static Expiry of(MultiMap headers) {
+        return parse(
+                TTL, HeaderValues.only(headers, TTL), EXPIRES, HeaderValues.only(headers, EXPIRES));
+    }
+
+    /** Parses the headers of a touch, which must have one of them. */
+    public static Expiry ofTouch(MultiMap headers) {
+        Expiry expiry = of(headers);
+        if (expiry.equals(OF_BUCKET)) {
+            throw RequestRejectedException.badRequest(
+                    "PATCH changes a value's expiry, so it needs " + TTL + " or " + EXPIRES);
+        }
+        return expiry;
+    }
+
+    /** Parses a pair of headers or fields, whose names appear in the error. */
+    public static Expiry parse(
+            CharSequence ttlName, @Nullable String ttl, CharSequence atName, @Nullable String at) {
+        if (ttl != null && at != null) {
+            throw RequestRejectedException.badRequest(
+                    ttlName
+                            + " and "
+                            + atName
+                            + " are both given, but a value has only one expiry");
+        }
+        if (ttl != null) {
+            return new Expiry(ttl, parseTtl(ttlName, ttl), Value.NEVER);
+        }
+        return at == null ? OF_BUCKET : new Expiry(at, 0, parseTime(atName, at));
+    }
+
+    /** The time to live in milliseconds, or 0 for {@code none}. */
+    public static long parseTtl(CharSequence name, String text) {
+        if (text.equals("none")) {
+            return 0;
+        }
+        long millis;
+        try {
+            millis = Quantities.time(text).toMillis();
+        } catch (IllegalArgumentException _) {
+            millis = 0;
+        }
+        if (millis < BucketProperties.MIN_TTL_MILLIS) {
+            throw invalid(name, text, "a duration from 1s to 36500d, such as 30m, or none");
+        }
+        return millis;
+    }
+
+    private static long parseTime(CharSequence name, String text) {
+        long millis;
+        try {
+            millis =
+                    RFC_3339.matcher(text).matches()
+                            ? OffsetDateTime.parse(text).toInstant().toEpochMilli()
+                            : -1;
+        } catch (DateTimeException _) {
+            millis = -1;
+        }
+        if (millis < 0 || millis > Value.MAX_EXPIRY_MILLIS) {
+            throw invalid(
+                    name, text, "an RFC 3339 time from 1970 to 9999, such as 2027-01-31T12:00:00Z");
+        }
+        return millis;
+    }
+
+    private static RequestRejectedException invalid(
+            CharSequence name, String text, String allowed) {
+        return HeaderValues.oneOf(
+                name,
+                text.length() > SHOWN_LENGTH ? text.substring(0, SHOWN_LENGTH) + "…" : text,
+                allowed);
+    }
+
+    /** Rejects the headers in a request on which they would have no effect. */
+    public static void reject(MultiMap headers) {
+        if (headers.contains(TTL) || headers.contains(EXPIRES)) {
+            throw RequestRejectedException.badRequest(
+                    (headers.contains(TTL) ? TTL : EXPIRES)
+                            + " applies only to PUT and PATCH of one key");
+        }
+    }
+
+    /** Rejects a request that would store an expiry while a member may be unable to read it. */
+    public static void requireUpgrade(ClusterView cluster) {
+        if (!cluster.agreed().isUpgraded()) {
+            throw new RequestRejectedException(
+                    Problem.notReady(
+                            "expiry is available once the upgrade is final: every member must run"
+                                    + " this version without upgrade.hold"));
+        }
+    }
+
+    /** The expiry time of a value that is written to the bucket now, or {@link Value#NEVER}. */
+    public long resolve(ClusterView cluster, String bucket) {
+        long ttl = asSent.isEmpty() ? cluster.agreed().bucket(bucket).ttlMillis() : ttlMillis;
+        if (ttl != 0 || atMillis != Value.NEVER) {
+            requireUpgrade(cluster);
+        }
+        if (ttl == 0) {
+            return atMillis;
+        }
+        long nowMillis = cluster.clusterMillis();
+        if (nowMillis == Value.NO_TIME || nowMillis + ttl > Value.MAX_EXPIRY_MILLIS) {
+            throw new RequestRejectedException(
+                    Problem.notReady(Failure.NotReady.NO_CLUSTER_TIME.reason()));
+        }
+        return nowMillis + ttl;
+    }
+
+    /** Adds the value's expiry time to the response, if it has one. */
+    public static void announce(HttpExchange exchange, @Nullable Value value) {
+        if (value != null && value.hasExpiry()) {
+            exchange.header(EXPIRES, Json.time(value.expiresAtMillis()));
+        }
+    }
+
+    /** Runs the task once the request has ended without a body. */
+    public static void withoutBody(HttpExchange exchange, Runnable task) {
+        String length = exchange.headers().get(HttpHeaders.CONTENT_LENGTH);
+        requireEmpty(length == null ? 0 : Long.parseLong(length.strip()));
+        BodyReader.read(
+                exchange,
+                MAX_STRAY_BODY_BYTES,
+                body -> {
+                    requireEmpty(body.length);
+                    task.run();
+                });
+    }
+
+    private static void requireEmpty(long bodyBytes) {
+        if (bodyBytes > 0) {
+            throw RequestRejectedException.badRequest(
+                    "PATCH has a body of "
+                            + bodyBytes
+                            + " bytes, but changes only the expiry; use PUT to change the value");
+        }
+    }
+}

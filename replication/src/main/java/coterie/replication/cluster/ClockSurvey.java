@@ -1,0 +1,51 @@
+package coterie.replication.cluster;
+
+import coterie.replication.shard.ClusterClock.Reading;
+import coterie.ring.NodeId;
+import coterie.storage.version.Value;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The leader's table of the members' wall clocks, from which it derives cluster time. A majority of
+ * all members must agree, so a minority of wrong clocks cannot move the time, however wrong they
+ * are.
+ */
+final class ClockSurvey {
+    /** The largest difference between clocks that agree. */
+    static final long AGREEMENT_MILLIS = 2_000;
+
+    private final SortedMap<NodeId, Reading> clocks = new TreeMap<>();
+
+    /** A member has reported its wall clock, or {@link Value#NO_TIME}. */
+    void heard(NodeId member, long wallMillis, long nowNanos) {
+        if (wallMillis == Value.NO_TIME) {
+            clocks.remove(member);
+        } else {
+            clocks.put(member, new Reading(wallMillis, nowNanos));
+        }
+    }
+
+    /** The median of the majority that agrees best, or {@link Value#NO_TIME} if none agrees. */
+    long clusterMillis(Set<NodeId> members, long maxAgeNanos, long nowNanos) {
+        clocks.keySet().retainAll(members);
+        clocks.values().removeIf(clock -> nowNanos - clock.atNanos() > maxAgeNanos);
+        long[] times =
+                clocks.values().stream()
+                        .mapToLong(clock -> clock.millisAt(nowNanos))
+                        .sorted()
+                        .toArray();
+        int majority = members.size() / 2 + 1;
+        long median = Value.NO_TIME;
+        long bestSpread = AGREEMENT_MILLIS + 1;
+        for (int first = 0; first + majority <= times.length; first++) {
+            long spread = times[first + majority - 1] - times[first];
+            if (spread < bestSpread) {
+                bestSpread = spread;
+                median = times[first + majority / 2];
+            }
+        }
+        return median;
+    }
+}

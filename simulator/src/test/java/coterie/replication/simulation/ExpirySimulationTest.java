@@ -1,0 +1,69 @@
+package coterie.replication.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.shard.Event;
+import coterie.simulator.Seeds;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Expiry together with transactions, tombstone purging, ring changes, restored directories and all
+ * failures.
+ */
+class ExpirySimulationTest {
+    private static final Seeds CI_SEEDS = new Seeds(1, 6);
+    private static final int LONG_SEEDS = 100;
+
+    private static void run(Seeds seeds) {
+        List<String> violations = new ArrayList<>();
+        Set<Event> seen = EnumSet.noneOf(Event.class);
+        Set<CoverageEvent> mishaps = EnumSet.noneOf(CoverageEvent.class);
+        int checked = 0;
+        for (long seed : seeds) {
+            List<ExpiryPlot> plots = new ArrayList<>();
+            List<SimulatedCluster> clusters = new ArrayList<>();
+            Simulation.runUntilHealing(
+                    Scenario.ofChanges(seed, seed % 2 == 0 ? 2 : 0, PlantedFault.NONE),
+                    (_, _, _) -> {},
+                    script -> {
+                        clusters.add(script.cluster());
+                        plots.add(new ExpiryPlot(script.cluster()));
+                        plots.getFirst().start();
+                        script.after(40_000, () -> {});
+                    });
+            plots.getFirst().finish().forEach(one -> violations.add("seed " + seed + ": " + one));
+            checked += plots.getFirst().checked();
+            seen.addAll(clusters.getFirst().marks().keySet());
+            mishaps.addAll(clusters.getFirst().mishaps());
+        }
+        assertThat(violations).isEmpty();
+        assertThat((long) checked).isGreaterThan(50 * seeds.count());
+        assertThat(seen)
+                .contains(
+                        Event.RECORD_EXPIRED,
+                        Event.REGISTER_EXPIRED,
+                        Event.TRANSACTION_COMMITTED,
+                        Event.TOMBSTONE_COLLECTED,
+                        Event.STRONG_TOMBSTONE_COLLECTED,
+                        Event.REPLICA_MADE);
+        assertThat(mishaps).contains(CoverageEvent.DISK_PUT_BACK);
+    }
+
+    @Test
+    @Tag("ci")
+    void valuesExpireOnTimeNeverReturnAndAreFreed() {
+        run(CI_SEEDS);
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("strong-keys")
+    void theSameHoldsForManySeeds() {
+        run(Seeds.ofLongRun(LONG_SEEDS));
+    }
+}
