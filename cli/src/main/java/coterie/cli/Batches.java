@@ -94,8 +94,10 @@ final class Batches {
             }
             if (value != null && value.bytes() != null) {
                 json.writeStringField("contentType", value.contentType());
-                if (!value.expiry().isEmpty()) { json.writeStringField(value.expires() ? "expiresAt" : "ttl", value.expiry()); }
-json.writeBinaryField("base64", value.bytes());
+                if (!value.expiry().isEmpty()) {
+                    json.writeStringField(value.expires() ? "expiresAt" : "ttl", value.expiry());
+                }
+                json.writeBinaryField("base64", value.bytes());
             }
             json.writeEndObject();
         } catch (IOException e) {

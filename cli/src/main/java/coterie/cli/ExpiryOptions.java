@@ -28,8 +28,15 @@ final class ExpiryOptions {
     }
 
     /** Fails if the node has ignored the expiry of a successful write. */
-void check(ApiClient.ApiResponse response) { if (areGiven() && !"none".equals(ttl) && response.expires() == null) { throw ignored(); } }
+    void check(ApiClient.ApiResponse response) {
+        if (areGiven() && !"none".equals(ttl) && response.expires() == null) {
+            throw ignored();
+        }
+    }
 
-/** A node of version 0.2.0 ignores the headers without an error. */
-static ProblemException ignored() { return new ProblemException("unsupported: the value was stored without its expiry, because the node is too old"); }
+    /** A node of version 0.2.0 ignores the headers without an error. */
+    static ProblemException ignored() {
+        return new ProblemException(
+                "unsupported: the value was stored without its expiry, because the node is too old");
+    }
 }

@@ -61,11 +61,18 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
             byte[] content = value.bytes();
             if (content != null) {
                 headers.put("Content-Type", value.contentType());
-if (!value.expiry().isEmpty()) { headers.put(value.expires() ? "Coterie-Expires" : "Coterie-TTL", value.expiry()); }
+                if (!value.expiry().isEmpty()) {
+                    headers.put(
+                            value.expires() ? "Coterie-Expires" : "Coterie-TTL", value.expiry());
+                }
             }
-            ApiClient.ApiResponse response = client.request(content == null ? "DELETE" : "PUT", path, headers, content).successful();
-if (content != null && value.expires() && response.expires() == null) { throw ExpiryOptions.ignored(); }
-return response.context();
+            ApiClient.ApiResponse response =
+                    client.request(content == null ? "DELETE" : "PUT", path, headers, content)
+                            .successful();
+            if (content != null && value.expires() && response.expires() == null) {
+                throw ExpiryOptions.ignored();
+            }
+            return response.context();
         }
     }
 

@@ -48,18 +48,25 @@ final class ObjectLine {
      *
      * @param writtenAt the write time as documents format it, which sorts chronologically; empty if
      *     unknown
- * @param expiry a time as documents format it, {@link #NEVER}, or empty for the bucket's default
+     * @param expiry a time as documents format it, {@link #NEVER}, or empty for the bucket's
+     *     default
      */
     @SuppressWarnings("ArrayRecordComponent") // compared by sameAs
     record Restored(String contentType, byte @Nullable [] bytes, String writtenAt, String expiry) {
-/** The time to live of a value that does not expire. */
-static final String NEVER = "none";
+        /** The time to live of a value that does not expire. */
+        static final String NEVER = "none";
 
-boolean expires() { return !expiry.isEmpty() && !expiry.equals(NEVER); }
+        boolean expires() {
+            return !expiry.isEmpty() && !expiry.equals(NEVER);
+        }
 
-boolean sameAs(Restored other) {
+        boolean sameAs(Restored other) {
             return Arrays.equals(bytes, other.bytes)
-                    && (bytes == null || (contentType.equals(other.contentType) && (expiry.isEmpty() || other.expiry.isEmpty() || expiry.equals(other.expiry))));
+                    && (bytes == null
+                            || (contentType.equals(other.contentType)
+                                    && (expiry.isEmpty()
+                                            || other.expiry.isEmpty()
+                                            || expiry.equals(other.expiry))));
         }
     }
 
@@ -184,7 +191,7 @@ boolean sameAs(Restored other) {
             throws IOException {
         String contentType = "application/octet-stream";
         String writtenAt = "";
-String expiry = Restored.NEVER;
+        String expiry = Restored.NEVER;
         byte[] bytes = null;
         String text = null;
         boolean deleted = false;
@@ -195,7 +202,7 @@ String expiry = Restored.NEVER;
                 case "contentType" -> contentType = parser.getText();
                 case "writtenAt" -> writtenAt = parser.getText();
                 case "expiresAt" -> expiry = parser.getText();
-case "deleted" -> deleted = value == JsonToken.VALUE_TRUE;
+                case "deleted" -> deleted = value == JsonToken.VALUE_TRUE;
                 case "text" -> text = parser.getText();
                 case "base64" -> bytes = base64(parser);
                 case "json" -> bytes = EmbeddedValue.json(parser, document, exact);

@@ -79,7 +79,7 @@ final class PutCommand implements Subcommand {
         expiry.addTo(headers);
         expiry.check(
                 client.client().request("PUT", place.path(space), headers, bytes()).successful());
-return 0;
+        return 0;
     }
 
     private byte[] bytes() {

@@ -1,11 +1,11 @@
 package coterie.cli;
 
-import java.util.Objects;
 import coterie.http.keys.ObjectDocument;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
 import coterie.storage.version.Value;
 import java.time.Instant;
+import java.util.Objects;
 
 /**
  * Converts strong keys to lines in the format of {@code ObjectLine}, so that they can be imported
@@ -34,7 +34,10 @@ final class StrongLine {
     /** What a read has found, without bytes where that is nothing. */
     static ObjectLine.Restored value(ApiClient.ApiResponse answer) {
         return new ObjectLine.Restored(
-                type(answer), answer.status() == 404 ? null : answer.body(), "", Objects.requireNonNullElse(answer.expires(), ObjectLine.Restored.NEVER));
+                type(answer),
+                answer.status() == 404 ? null : answer.body(),
+                "",
+                Objects.requireNonNullElse(answer.expires(), ObjectLine.Restored.NEVER));
     }
 
     private static String type(ApiClient.ApiResponse answer) {

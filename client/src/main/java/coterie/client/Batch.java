@@ -84,7 +84,7 @@ public final class Batch {
         }
         if (value != null) {
             entry.put("contentType", bucket.codec().contentType()).put("base64", value);
-bucket.expiry().addTo(entry);
+            bucket.expiry().addTo(entry);
         }
         items.add(new Item(bucket, key, op.equals("get"), value, (entry + "\n").getBytes(UTF_8)));
         return this;

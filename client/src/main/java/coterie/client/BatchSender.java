@@ -1,7 +1,5 @@
 package coterie.client;
 
-import java.time.Instant;
-import java.util.Optional;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -12,11 +10,13 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -137,7 +137,7 @@ final class BatchSender {
     private static Result result(Item item, byte[] line) throws IOException {
         int status = 0;
         String context = null;
-Instant expiresAt = null;
+        Instant expiresAt = null;
         JsonNode problem = null;
         try (JsonParser parser = DocumentCodec.JSON.createParser(line)) {
             parser.nextToken();
@@ -148,7 +148,7 @@ Instant expiresAt = null;
                     case "status" -> status = parser.getIntValue();
                     case "context" -> context = parser.getText();
                     case "expiresAt" -> expiresAt = Instant.parse(parser.getText());
-case "problem" -> problem = parser.readValueAsTree();
+                    case "problem" -> problem = parser.readValueAsTree();
                     default -> parser.skipChildren();
                 }
             }
@@ -167,9 +167,12 @@ case "problem" -> problem = parser.readValueAsTree();
         return new Result(item, values(item.value(), expiresAt, line), context, null);
     }
 
-    private static List<Versioned<byte[]>> values(byte @Nullable [] written, @Nullable Instant expiresAt, byte[] line) {
+    private static List<Versioned<byte[]>> values(
+            byte @Nullable [] written, @Nullable Instant expiresAt, byte[] line) {
         return written != null
-                ? List.of(new Versioned<>("", Optional.of(written), null, Optional.ofNullable(expiresAt)))
+                ? List.of(
+                        new Versioned<>(
+                                "", Optional.of(written), null, Optional.ofNullable(expiresAt)))
                 : DocumentCodec.entries(line);
     }
 

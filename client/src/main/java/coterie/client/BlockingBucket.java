@@ -1,9 +1,9 @@
 package coterie.client;
 
-import java.time.Duration;
-import java.time.Instant;
 import static coterie.client.BlockingCoterie.await;
 
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -63,18 +63,26 @@ public final class BlockingBucket<T> {
     }
 
     /** See {@link Bucket#expiring}. */
-public BlockingBucket<T> expiring(Duration ttl) { return bucket.expiring(ttl).blocking(); }
+    public BlockingBucket<T> expiring(Duration ttl) {
+        return bucket.expiring(ttl).blocking();
+    }
 
-/** See {@link Bucket#expiringAt}. */
-public BlockingBucket<T> expiringAt(Instant time) { return bucket.expiringAt(time).blocking(); }
+    /** See {@link Bucket#expiringAt}. */
+    public BlockingBucket<T> expiringAt(Instant time) {
+        return bucket.expiringAt(time).blocking();
+    }
 
-/** See {@link Bucket#neverExpiring}. */
-public BlockingBucket<T> neverExpiring() { return bucket.neverExpiring().blocking(); }
+    /** See {@link Bucket#neverExpiring}. */
+    public BlockingBucket<T> neverExpiring() {
+        return bucket.neverExpiring().blocking();
+    }
 
-/** See {@link Bucket#touch}. */
-public Optional<Instant> touch(String key, Duration ttl) { return await(bucket.touch(key, ttl)); }
+    /** See {@link Bucket#touch}. */
+    public Optional<Instant> touch(String key, Duration ttl) {
+        return await(bucket.touch(key, ttl));
+    }
 
-/** The asynchronous bucket. */
+    /** The asynchronous bucket. */
     public Bucket<T> async() {
         return bucket;
     }

@@ -1,9 +1,9 @@
 package coterie.client;
 
-import java.time.Duration;
-import java.time.Instant;
 import static coterie.client.BlockingCoterie.await;
 
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -79,18 +79,26 @@ public final class BlockingStrongBucket<T> {
     }
 
     /** See {@link StrongBucket#expiring}. */
-public BlockingStrongBucket<T> expiring(Duration ttl) { return bucket.expiring(ttl).blocking(); }
+    public BlockingStrongBucket<T> expiring(Duration ttl) {
+        return bucket.expiring(ttl).blocking();
+    }
 
-/** See {@link StrongBucket#expiringAt}. */
-public BlockingStrongBucket<T> expiringAt(Instant time) { return bucket.expiringAt(time).blocking(); }
+    /** See {@link StrongBucket#expiringAt}. */
+    public BlockingStrongBucket<T> expiringAt(Instant time) {
+        return bucket.expiringAt(time).blocking();
+    }
 
-/** See {@link StrongBucket#neverExpiring}. */
-public BlockingStrongBucket<T> neverExpiring() { return bucket.neverExpiring().blocking(); }
+    /** See {@link StrongBucket#neverExpiring}. */
+    public BlockingStrongBucket<T> neverExpiring() {
+        return bucket.neverExpiring().blocking();
+    }
 
-/** See {@link StrongBucket#touch}. */
-public Optional<Instant> touch(String key, Duration ttl) { return await(bucket.touch(key, ttl)); }
+    /** See {@link StrongBucket#touch}. */
+    public Optional<Instant> touch(String key, Duration ttl) {
+        return await(bucket.touch(key, ttl));
+    }
 
-/** The asynchronous bucket. */
+    /** The asynchronous bucket. */
     public StrongBucket<T> async() {
         return bucket;
     }

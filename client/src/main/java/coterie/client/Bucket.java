@@ -7,7 +7,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BinaryOperator;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,43 +22,77 @@ public final class Bucket<T> {
     private final String path;
     private final Codec<T> codec;
     private final BinaryOperator<T> merge;
-private final WriteExpiry expiry;
+    private final WriteExpiry expiry;
 
-    Bucket(Coterie client, String name, Codec<T> codec, BinaryOperator<T> merge, WriteExpiry expiry) { this.client = client; this.expiry = expiry;
+    Bucket(
+            Coterie client,
+            String name,
+            Codec<T> codec,
+            BinaryOperator<T> merge,
+            WriteExpiry expiry) {
+        this.client = client;
+        this.expiry = expiry;
         this.name = name;
         this.path = "/v1/kv/" + Request.escape(name);
         this.codec = codec;
         this.merge = merge;
     }
 
-    /** Returns a view of this bucket whose writes expire after this time, from 1 s to 36,500 days. A write never inherits the expiry of the value that it replaces. */
-public Bucket<T> expiring(Duration ttl) { return with(WriteExpiry.after(ttl)); }
+    /**
+     * Returns a view of this bucket whose writes expire after this time, from 1 s to 36,500 days. A
+     * write never inherits the expiry of the value that it replaces.
+     */
+    public Bucket<T> expiring(Duration ttl) {
+        return with(WriteExpiry.after(ttl));
+    }
 
-/** Returns a view of this bucket whose writes expire at this time. */
-public Bucket<T> expiringAt(Instant time) { return with(new WriteExpiry(null, time)); }
+    /** Returns a view of this bucket whose writes expire at this time. */
+    public Bucket<T> expiringAt(Instant time) {
+        return with(new WriteExpiry(null, time));
+    }
 
-/** Returns a view of this bucket whose writes do not expire, whatever the bucket's default. */
-public Bucket<T> neverExpiring() { return with(WriteExpiry.NONE); }
+    /** Returns a view of this bucket whose writes do not expire, whatever the bucket's default. */
+    public Bucket<T> neverExpiring() {
+        return with(WriteExpiry.NONE);
+    }
 
-private Bucket<T> with(WriteExpiry other) { return new Bucket<>(client, name, codec, merge, other); }
+    private Bucket<T> with(WriteExpiry other) {
+        return new Bucket<>(client, name, codec, merge, other);
+    }
 
-WriteExpiry expiry() { return expiry; }
+    WriteExpiry expiry() {
+        return expiry;
+    }
 
-/** Gives a key's value a new time to live. This is a write, so read the key again before you replace its value. It fails with the code {@code conflict} if the key has siblings.
- *
- * @return the new expiry time, or empty if the key has no value */
-public CompletableFuture<Optional<Instant>> touch(String key, Duration ttl) { return WriteExpiry.touch(client, request("PATCH", key), ttl); }
+    /**
+     * Gives a key's value a new time to live. This is a write, so read the key again before you
+     * replace its value. It fails with the code {@code conflict} if the key has siblings.
+     *
+     * @return the new expiry time, or empty if the key has no value
+     */
+    public CompletableFuture<Optional<Instant>> touch(String key, Duration ttl) {
+        return WriteExpiry.touch(client, request("PATCH", key), ttl);
+    }
 
-/** Reads a key and merges its siblings. A value wins over a concurrent delete. */
+    /** Reads a key and merges its siblings. A value wins over a concurrent delete. */
     public CompletableFuture<Versioned<T>> get(String key) {
         return client.send(request("GET", key))
                 .thenApply(response -> merged(key, siblings(response), response.header(CONTEXT)));
     }
 
     Versioned<T> merged(String key, List<Versioned<byte[]>> siblings, @Nullable String context) {
-List<Versioned<byte[]>> live = siblings.stream().filter(one -> one.value().isPresent()).toList();
-Optional<Instant> expiresAt = live.stream().map(one -> one.expiresAt().orElse(Instant.MAX)).max(Instant::compareTo).filter(Instant.MAX::isAfter);
-return new Versioned<>(key, live.stream().map(one -> codec.decode(one.value().orElseThrow())).reduce(merge), context, expiresAt);
+        List<Versioned<byte[]>> live =
+                siblings.stream().filter(one -> one.value().isPresent()).toList();
+        Optional<Instant> expiresAt =
+                live.stream()
+                        .map(one -> one.expiresAt().orElse(Instant.MAX))
+                        .max(Instant::compareTo)
+                        .filter(Instant.MAX::isAfter);
+        return new Versioned<>(
+                key,
+                live.stream().map(one -> codec.decode(one.value().orElseThrow())).reduce(merge),
+                context,
+                expiresAt);
     }
 
     private static List<Versioned<byte[]>> siblings(Response response) {
@@ -68,7 +101,8 @@ return new Versioned<>(key, live.stream().map(one -> codec.decode(one.value().or
         }
         byte[] body = response.successful().body();
         return response.status() == 300
-                ? DocumentCodec.entries(body) : List.of(new Versioned<>("", Optional.of(body), null, WriteExpiry.of(response)));
+                ? DocumentCodec.entries(body)
+                : List.of(new Versioned<>("", Optional.of(body), null, WriteExpiry.of(response)));
     }
 
     /**
@@ -88,7 +122,9 @@ return new Versioned<>(key, live.stream().map(one -> codec.decode(one.value().or
                 .thenApply(response ->
                         new Versioned<>(
                                 seen.key(),
-                                Optional.of(value), response.header(CONTEXT), expiry.confirmedBy(response)));
+                                Optional.of(value),
+                                response.header(CONTEXT),
+                                expiry.confirmedBy(response)));
     }
 
     /** Writes without a read. The value becomes a sibling of any existing one. */

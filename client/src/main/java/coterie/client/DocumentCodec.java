@@ -1,6 +1,5 @@
 package coterie.client;
 
-import java.time.Instant;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonFactory;
@@ -11,6 +10,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.Charset;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -68,14 +68,14 @@ final class DocumentCodec {
         byte[] value = null;
         String version = null;
         String type = "";
-Instant expiresAt = null;
+        Instant expiresAt = null;
         while (parser.nextToken() == JsonToken.FIELD_NAME) {
             String name = parser.currentName();
             parser.nextToken();
             switch (name) {
                 case "version" -> version = parser.getText();
                 case "expiresAt" -> expiresAt = Instant.parse(parser.getText());
-case "contentType" -> type = parser.getText();
+                case "contentType" -> type = parser.getText();
                 case "base64" -> value = parser.getBinaryValue();
                 case "text" -> {
                     Matcher charset = CHARSET.matcher(type);
@@ -90,7 +90,8 @@ case "contentType" -> type = parser.getText();
                 default -> parser.skipChildren();
             }
         }
-        return new Versioned<>("", Optional.ofNullable(value), version, Optional.ofNullable(expiresAt));
+        return new Versioned<>(
+                "", Optional.ofNullable(value), version, Optional.ofNullable(expiresAt));
     }
 
     /** With the blanks around it, which are the value's. */

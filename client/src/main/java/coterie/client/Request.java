@@ -45,7 +45,10 @@ public record Request(String method, String target, Map<String, String> headers,
     boolean isRepeatable() {
         return isRead()
                 || (method.equals("DELETE") && target.matches("/v1/(kv|strong)/[^/?]+\\?.*"))
-                || (method.equals("PATCH") && target.matches("/v1/(kv|strong)/.*") && !headers.containsKey("If-Match")) || target.startsWith("/v1/transactions/")
+                || (method.equals("PATCH")
+                        && target.matches("/v1/(kv|strong)/.*")
+                        && !headers.containsKey("If-Match"))
+                || target.startsWith("/v1/transactions/")
                 || (target.startsWith("/v1/strong/") && headers.containsKey("Coterie-Request-Id"));
     }
 

@@ -1,10 +1,10 @@
 package coterie.client;
 
-import java.time.Duration;
-import java.time.Instant;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -26,33 +26,52 @@ public final class StrongBucket<T> {
     private final String name;
     private final String path;
     private final Codec<T> codec;
-private final WriteExpiry expiry;
+    private final WriteExpiry expiry;
 
-    StrongBucket(Coterie client, String name, Codec<T> codec, WriteExpiry expiry) { this.client = client; this.expiry = expiry;
+    StrongBucket(Coterie client, String name, Codec<T> codec, WriteExpiry expiry) {
+        this.client = client;
+        this.expiry = expiry;
         this.name = name;
         this.path = "/v1/strong/" + Request.escape(name);
         this.codec = codec;
     }
 
-    /** Returns a view of this bucket whose writes expire after this time, from 1 s to 36,500 days. A write never inherits the expiry of the value that it replaces. */
-public StrongBucket<T> expiring(Duration ttl) { return with(WriteExpiry.after(ttl)); }
+    /**
+     * Returns a view of this bucket whose writes expire after this time, from 1 s to 36,500 days. A
+     * write never inherits the expiry of the value that it replaces.
+     */
+    public StrongBucket<T> expiring(Duration ttl) {
+        return with(WriteExpiry.after(ttl));
+    }
 
-/** Returns a view of this bucket whose writes expire at this time. */
-public StrongBucket<T> expiringAt(Instant time) { return with(new WriteExpiry(null, time)); }
+    /** Returns a view of this bucket whose writes expire at this time. */
+    public StrongBucket<T> expiringAt(Instant time) {
+        return with(new WriteExpiry(null, time));
+    }
 
-/** Returns a view of this bucket whose writes do not expire, whatever the bucket's default. */
-public StrongBucket<T> neverExpiring() { return with(WriteExpiry.NONE); }
+    /** Returns a view of this bucket whose writes do not expire, whatever the bucket's default. */
+    public StrongBucket<T> neverExpiring() {
+        return with(WriteExpiry.NONE);
+    }
 
-private StrongBucket<T> with(WriteExpiry other) { return new StrongBucket<>(client, name, codec, other); }
+    private StrongBucket<T> with(WriteExpiry other) {
+        return new StrongBucket<>(client, name, codec, other);
+    }
 
-WriteExpiry expiry() { return expiry; }
+    WriteExpiry expiry() {
+        return expiry;
+    }
 
-/** Gives a key's value a new time to live, and a new version.
- *
- * @return the new expiry time, or empty if the key has no value */
-public CompletableFuture<Optional<Instant>> touch(String key, Duration ttl) { return WriteExpiry.touch(client, request("PATCH", key), ttl); }
+    /**
+     * Gives a key's value a new time to live, and a new version.
+     *
+     * @return the new expiry time, or empty if the key has no value
+     */
+    public CompletableFuture<Optional<Instant>> touch(String key, Duration ttl) {
+        return WriteExpiry.touch(client, request("PATCH", key), ttl);
+    }
 
-/** Reads a key. */
+    /** Reads a key. */
     public CompletableFuture<Versioned<T>> get(String key) {
         return client.send(request("GET", key))
                 .thenApply(response ->
@@ -60,7 +79,9 @@ public CompletableFuture<Optional<Instant>> touch(String key, Duration ttl) { re
                                 key,
                                 response.isAbsent()
                                         ? null
-                                        : codec.decode(response.successful().body()), response, WriteExpiry.of(response)));
+                                        : codec.decode(response.successful().body()),
+                                response,
+                                WriteExpiry.of(response)));
     }
 
     /** Reads the keys at one moment; the list is in their order. */
@@ -72,7 +93,8 @@ public CompletableFuture<Optional<Instant>> touch(String key, Duration ttl) { re
                                         new Versioned<>(
                                                 one.key(),
                                                 one.value().map(codec::decode),
-                                                one.version(), one.expiresAt()))
+                                                one.version(),
+                                                one.expiresAt()))
                                 .collect(Collectors.toCollection(ArrayList::new)));
     }
 
@@ -89,7 +111,10 @@ public CompletableFuture<Optional<Instant>> touch(String key, Duration ttl) { re
                             DocumentCodec.entries(response.successful().body())) {
                         all.add(
                                 new Versioned<>(
-                                        keys.get(all.size()).key(), one.value(), one.version(), one.expiresAt()));
+                                        keys.get(all.size()).key(),
+                                        one.value(),
+                                        one.version(),
+                                        one.expiresAt()));
                     }
                     return all;
                 });
@@ -174,17 +199,28 @@ public CompletableFuture<Optional<Instant>> touch(String key, Duration ttl) { re
         Request whole =
                 request.method().equals("DELETE")
                         ? request
-                        : expiry.addTo(request).withBody(
-                                codec.contentType(), codec.encode(Objects.requireNonNull(value)));
+                        : expiry.addTo(request)
+                                .withBody(
+                                        codec.contentType(),
+                                        codec.encode(Objects.requireNonNull(value)));
         return client.send(whole.with("Coterie-Request-Id", UUID.randomUUID().toString()))
-                .thenApply(response -> versioned(key, value, response.successful(), value == null ? Optional.empty() : expiry.confirmedBy(response)));
+                .thenApply(response ->
+                        versioned(
+                                key,
+                                value,
+                                response.successful(),
+                                value == null ? Optional.empty() : expiry.confirmedBy(response)));
     }
 
-    private Versioned<T> versioned(String key, @Nullable T value, Response response, Optional<Instant> expiresAt) {
+    private Versioned<T> versioned(
+            String key, @Nullable T value, Response response, Optional<Instant> expiresAt) {
         // A proxy may have put W/ before the tag.
         String tag = response.header("ETag");
         return new Versioned<>(
-                key, Optional.ofNullable(value), tag == null ? null : tag.replaceAll("^W/|\"", ""), expiresAt);
+                key,
+                Optional.ofNullable(value),
+                tag == null ? null : tag.replaceAll("^W/|\"", ""),
+                expiresAt);
     }
 
     private Request request(String method, String key) {

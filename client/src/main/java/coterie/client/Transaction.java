@@ -41,7 +41,7 @@ public final class Transaction {
             entry.put("delete", true);
         } else {
             entry.put("contentType", bucket.codec().contentType()).put("base64", value);
-bucket.expiry().addTo(entry);
+            bucket.expiry().addTo(entry);
         }
         return this;
     }

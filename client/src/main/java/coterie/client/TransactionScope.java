@@ -17,8 +17,8 @@ public final class TransactionScope {
     private final Map<StrongKey<?>, Versioned<byte[]>> read = new LinkedHashMap<>();
     private final Map<StrongKey<?>, Optional<byte[]>> written = new HashMap<>();
 
-/** The view through which each key was written. Equal keys may differ in their expiry. */
-private final Map<StrongKey<?>, StrongBucket<?>> views = new HashMap<>();
+    /** The view through which each key was written. Equal keys may differ in their expiry. */
+    private final Map<StrongKey<?>, StrongBucket<?>> views = new HashMap<>();
 
     private boolean isOpen = true;
 
@@ -48,7 +48,7 @@ private final Map<StrongKey<?>, StrongBucket<?>> views = new HashMap<>();
     public <T> void put(StrongKey<T> key, T value) {
         var unused = seen(key);
         written.put(key, Optional.of(key.bucket().codec().encode(value)));
-views.put(key, key.bucket());
+        views.put(key, key.bucket());
     }
 
     /** Deletes the key. */
@@ -77,7 +77,8 @@ views.put(key, key.bucket());
         Transaction transaction = client.transaction();
         read.forEach((key, seen) -> {
             if (written.containsKey(key)) {
-                transaction.write(views.getOrDefault(key, key.bucket()), seen, written.get(key).orElse(null));
+                transaction.write(
+                        views.getOrDefault(key, key.bucket()), seen, written.get(key).orElse(null));
             } else {
                 transaction.entry(key.bucket(), seen);
             }

@@ -18,7 +18,17 @@ import java.util.List;
 final class BatchBody {
 
     private static final List<String> FIELDS =
-            List.of("op", "bucket", "key", "context", "json", "text", "base64", "contentType", "ttl", "expiresAt");
+            List.of(
+                    "op",
+                    "bucket",
+                    "key",
+                    "context",
+                    "json",
+                    "text",
+                    "base64",
+                    "contentType",
+                    "ttl",
+                    "expiresAt");
 
     /** One request of a batch. */
     record Entry(ApiOperation operation, KeyEntry fields) {}

@@ -1,6 +1,5 @@
 package coterie.http.keys;
 
-import coterie.storage.version.Value;
 import com.fasterxml.jackson.core.JsonGenerator;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Json;
@@ -9,6 +8,7 @@ import coterie.http.edge.StreamedResponse;
 import coterie.http.edge.Subrequests;
 import coterie.ring.Key;
 import coterie.storage.version.Siblings;
+import coterie.storage.version.Value;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -76,8 +76,10 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
         if (result.context() != null) {
             json.writeStringField("context", result.context());
         }
-        if (result.expiresAtMillis() != Value.NEVER) { json.writeStringField("expiresAt", Json.time(result.expiresAtMillis())); }
-Siblings siblings = result.siblings();
+        if (result.expiresAtMillis() != Value.NEVER) {
+            json.writeStringField("expiresAt", Json.time(result.expiresAtMillis()));
+        }
+        Siblings siblings = result.siblings();
         if (siblings != null) {
             ObjectDocument.writeSiblings(siblings, true, json);
         }

@@ -130,7 +130,10 @@ public record BatchRoute(
                             route.keys().write(key, value, seen, asked, nanos, listener);
         }
 
-        private Value value(Key key, BatchBody.Entry entry) { Value value = entry.fields().value(expiry -> expiry.resolve(route.keys().cluster(), key.bucket()));
+        private Value value(Key key, BatchBody.Entry entry) {
+            Value value =
+                    entry.fields()
+                            .value(expiry -> expiry.resolve(route.keys().cluster(), key.bucket()));
             if ((entry.operation() == ApiOperation.PUT) != (value != null)) {
                 throw entry.fields()
                         .wrong(

@@ -1,6 +1,5 @@
 package coterie.http.keys;
 
-import java.util.function.ToLongFunction;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonParser;
@@ -89,18 +88,36 @@ final class KeyEntry {
 
     /** The entry as a part of a transaction. */
     Part part(ToLongBiFunction<Expiry, String> expiries) {
-Key key = strongKey();
-return new Part(key, condition(), value(expiry -> expiries.applyAsLong(expiry, key.bucket())), expiry().asSent()); }
+        Key key = strongKey();
+        return new Part(
+                key,
+                condition(),
+                value(expiry -> expiries.applyAsLong(expiry, key.bucket())),
+                expiry().asSent());
+    }
 
-private Expiry expiry() { return Expiry.parse("ttl of " + place, members.get("ttl"), "expiresAt of " + place, members.get("expiresAt")); }
+    private Expiry expiry() {
+        return Expiry.parse(
+                "ttl of " + place,
+                members.get("ttl"),
+                "expiresAt of " + place,
+                members.get("expiresAt"));
+    }
 
-/** The new value with the expiry time that the function gives, or null if the entry has none. */
-@Nullable Value value(ToLongFunction<Expiry> expiresAt) {
-Value value = value();
-Expiry expiry = expiry();
-if (value instanceof Content content) { return content.expiringAt(expiresAt.applyAsLong(expiry)); }
-if (!expiry.equals(Expiry.OF_BUCKET)) { throw wrong("has an expiry, but none of json, text and base64"); }
-return value; }
+    /**
+     * The new value with the expiry time that the function gives, or null if the entry has none.
+     */
+    @Nullable Value value(ToLongFunction<Expiry> expiresAt) {
+        Value value = value();
+        Expiry expiry = expiry();
+        if (value instanceof Content content) {
+            return content.expiringAt(expiresAt.applyAsLong(expiry));
+        }
+        if (!expiry.equals(Expiry.OF_BUCKET)) {
+            throw wrong("has an expiry, but none of json, text and base64");
+        }
+        return value;
+    }
 
     @Nullable String optional(String name) {
         return members.get(name);

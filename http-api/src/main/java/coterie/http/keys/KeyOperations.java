@@ -103,7 +103,14 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
             RequestHeaders asked,
             long timeoutNanos,
             Consumer<KeyResult> listener) {
-        put(key, value, seen, asked, timeoutNanos, null, outcome -> listener.accept(result(key, value, asked, outcome)));
+        put(
+                key,
+                value,
+                seen,
+                asked,
+                timeoutNanos,
+                null,
+                outcome -> listener.accept(result(key, value, asked, outcome)));
     }
 
     /**
@@ -168,8 +175,10 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
         return switch (outcome) {
             case WriteOutcome.Written written ->
                     KeyResult.written(
-                            key,
-                            ContextTokens.encode(key, written.context(), written.latestMillis())).expiringAt(value.expiresAtMillis());
+                                    key,
+                                    ContextTokens.encode(
+                                            key, written.context(), written.latestMillis()))
+                            .expiringAt(value.expiresAtMillis());
             case WriteOutcome.Refused rejected ->
                     KeyResult.failed(key, FailureMapper.problem(rejected.reason()));
             case Failure failure -> {

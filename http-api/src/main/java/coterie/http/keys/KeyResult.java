@@ -1,10 +1,10 @@
 package coterie.http.keys;
 
-import coterie.storage.version.Value;
 import coterie.http.edge.Problem;
 import coterie.http.edge.Subrequests;
 import coterie.ring.Key;
 import coterie.storage.version.Siblings;
+import coterie.storage.version.Value;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,11 +20,21 @@ record KeyResult(
         @Nullable Key key,
         @Nullable String context,
         @Nullable Siblings siblings,
-        @Nullable Problem problem, long expiresAtMillis) implements Subrequests.Result {
-KeyResult(int status, @Nullable Key key, @Nullable String context, @Nullable Siblings siblings, @Nullable Problem problem) { this(status, key, context, siblings, problem, Value.NEVER); }
+        @Nullable Problem problem,
+        long expiresAtMillis)
+        implements Subrequests.Result {
+    KeyResult(
+            int status,
+            @Nullable Key key,
+            @Nullable String context,
+            @Nullable Siblings siblings,
+            @Nullable Problem problem) {
+        this(status, key, context, siblings, problem, Value.NEVER);
+    }
 
-KeyResult expiringAt(long millis) { return new KeyResult(status, key, context, siblings, problem, millis); }
-
+    KeyResult expiringAt(long millis) {
+        return new KeyResult(status, key, context, siblings, problem, millis);
+    }
 
     static KeyResult written(Key key, @Nullable String context) {
         return new KeyResult(204, key, context, null, null);

@@ -7,7 +7,6 @@ import coterie.http.edge.HttpExchange;
 import coterie.http.edge.KeyPath;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
-import coterie.http.edge.RequestMeter;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.replication.api.Failure;
@@ -17,7 +16,6 @@ import coterie.replication.cluster.ClusterView;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
-import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
@@ -132,15 +130,20 @@ public final class KeyRoutes {
     public void touch(HttpExchange exchange, RequestTarget target) {
         Key key = KeyPath.key(target.path());
         target.parameters(Set.of());
-        RequestHeaders reading = keys.headers(exchange, key.bucket(),  RequestKind.READ);
-        RequestHeaders writing = keys.headers(exchange, key.bucket(),  RequestKind.WRITE);
+        RequestHeaders reading = keys.headers(exchange, key.bucket(), RequestKind.READ);
+        RequestHeaders writing = keys.headers(exchange, key.bucket(), RequestKind.WRITE);
         rejectConditions(exchange);
         ContextTokens.Seen seen = seen(key, reading);
         long expiresAt = Expiry.ofTouch(exchange.headers()).resolve(cluster, key.bucket());
         LongConsumer read =
                 timeoutNanos -> {
                     long deadline = System.nanoTime() + timeoutNanos;
-                    keys.get(key, seen, reading, timeoutNanos, null,
+                    keys.get(
+                            key,
+                            seen,
+                            reading,
+                            timeoutNanos,
+                            null,
                             outcome ->
                                     exchange.onLoop(() -> {
                                         if (outcome instanceof ReadOutcome.Read found
@@ -186,7 +189,13 @@ public final class KeyRoutes {
                                     + "' has siblings: read, merge, and write with the context and the expiry"));
         }
         Value value = values.getFirst();
-        keys.put(key, value, new ContextTokens.Seen(found.siblings().context(), found.latestMillis()), asked, timeoutNanos, exchange.report().trace(key, asked.n(), false),
+        keys.put(
+                key,
+                value,
+                new ContextTokens.Seen(found.siblings().context(), found.latestMillis()),
+                asked,
+                timeoutNanos,
+                exchange.report().trace(key, asked.n(), false),
                 outcome -> exchange.onLoop(() -> answer(exchange, key, value, asked, outcome)));
     }
 
@@ -238,7 +247,7 @@ public final class KeyRoutes {
         if (outcome instanceof WriteOutcome.Written written) {
             exchange.header(RequestHeaders.CONTEXT, Objects.requireNonNull(result.context()));
             ReadResponseWriter.evidence(exchange, written.evidence());
-Expiry.announce(exchange, value);
+            Expiry.announce(exchange, value);
             exchange.end(204);
         } else {
             exchange.problem(Objects.requireNonNull(result.problem()));

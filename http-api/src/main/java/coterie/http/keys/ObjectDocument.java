@@ -167,7 +167,7 @@ public final class ObjectDocument {
      */
     private static void writeValue(Content content, boolean isOneLine, JsonGenerator json)
             throws IOException {
-writeExpiry(content, json);
+        writeExpiry(content, json);
         MediaType type = MediaType.of(content.contentType());
         if (type.isJson() && (!isOneLine || fitsLine(content.bytes()))) {
             String text = decode(content.bytes(), StandardCharsets.UTF_8);

@@ -1,8 +1,8 @@
 package coterie.http.keys;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import coterie.http.ApiServer;
 import coterie.http.FakeStrongKeys;
 import coterie.http.RawClient;
@@ -152,12 +152,28 @@ class ExpiryRoutesTest {
                 .containsExactly(IN_A_MINUTE);
     }
 
-@Test void entriesAndResultsOfBatchesHaveExpiries() {
-upgrade();
-String line = "{\"op\":\"%s\",\"bucket\":\"b\",\"key\":\"k\"%s}";
-String body = String.join(",", line.formatted("put", ",\"text\":\"v\",\"ttl\":\"1m\""), line.formatted("put", ",\"text\":\"v\",\"ttl\":\"0s\""), line.formatted("delete", ",\"ttl\":\"1m\""), line.formatted("get", ""));
-JsonNode results = api.send("POST", "/v1/batch", "{\"requests\":[" + body + "]}", "Content-Type: application/json").json().path("results");
-assertThat(results).extracting(one -> one.path("status").intValue()).containsExactly(204, 400, 400, 200);
-assertThat(results.findValuesAsText("expiresAt")).containsExactly(IN_A_MINUTE, IN_A_MINUTE);
-}
+    @Test
+    void entriesAndResultsOfBatchesHaveExpiries() {
+        upgrade();
+        String line = "{\"op\":\"%s\",\"bucket\":\"b\",\"key\":\"k\"%s}";
+        String body =
+                String.join(
+                        ",",
+                        line.formatted("put", ",\"text\":\"v\",\"ttl\":\"1m\""),
+                        line.formatted("put", ",\"text\":\"v\",\"ttl\":\"0s\""),
+                        line.formatted("delete", ",\"ttl\":\"1m\""),
+                        line.formatted("get", ""));
+        JsonNode results =
+                api.send(
+                                "POST",
+                                "/v1/batch",
+                                "{\"requests\":[" + body + "]}",
+                                "Content-Type: application/json")
+                        .json()
+                        .path("results");
+        assertThat(results)
+                .extracting(one -> one.path("status").intValue())
+                .containsExactly(204, 400, 400, 200);
+        assertThat(results.findValuesAsText("expiresAt")).containsExactly(IN_A_MINUTE, IN_A_MINUTE);
+    }
 }

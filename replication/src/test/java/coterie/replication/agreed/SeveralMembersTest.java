@@ -1,9 +1,9 @@
 package coterie.replication.agreed;
 
-import coterie.replication.api.BucketProperties;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import coterie.replication.api.BucketProperties;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.MemberState;
@@ -104,11 +104,20 @@ class SeveralMembersTest {
                 .isEqualTo(new LeaseMetadata(2 * SECOND, 2 * SECOND));
     }
 
-@Test void aTimeToLiveIsEncodedInTheNewestFormatOnly() throws MalformedException {
-Command set = new Command.SetBucket("b", BucketProperties.DEFAULT.withTtl(BucketProperties.MAX_TTL_MILLIS), true);
-ClusterMetadata state = ClusterMetadata.initial(Ring.initial(List.of(Member.of(new NodeId("n1"))), 2)).apply(set).state();
-assertThat(state.isUpgraded()).isTrue();
-assertThat(MetadataCodec.decodeCommand(MetadataCodec.encode(set))).isEqualTo(set);
-assertThat(MetadataCodec.decodeState(MetadataCodec.encode(state)).bucket("b").ttlMillis()).isEqualTo(BucketProperties.MAX_TTL_MILLIS);
-}
+    @Test
+    void aTimeToLiveIsEncodedInTheNewestFormatOnly() throws MalformedException {
+        Command set =
+                new Command.SetBucket(
+                        "b",
+                        BucketProperties.DEFAULT.withTtl(BucketProperties.MAX_TTL_MILLIS),
+                        true);
+        ClusterMetadata state =
+                ClusterMetadata.initial(Ring.initial(List.of(Member.of(new NodeId("n1"))), 2))
+                        .apply(set)
+                        .state();
+        assertThat(state.isUpgraded()).isTrue();
+        assertThat(MetadataCodec.decodeCommand(MetadataCodec.encode(set))).isEqualTo(set);
+        assertThat(MetadataCodec.decodeState(MetadataCodec.encode(state)).bucket("b").ttlMillis())
+                .isEqualTo(BucketProperties.MAX_TTL_MILLIS);
+    }
 }

@@ -259,7 +259,9 @@ class MessageLayoutTest {
                         + "01"
                         + running;
         assertLayout(new RingReport(0xAB, transfers), "a1" + head + "00000000000000ab" + body);
-assertLayout(new RingReport(0xAB, transfers, 1L << 40), "a1" + head + "00000000000000ab" + body + "0000010000000000");
+        assertLayout(
+                new RingReport(0xAB, transfers, 1L << 40),
+                "a1" + head + "00000000000000ab" + body + "0000010000000000");
         assertLayout(
                 new LeaseGrant(0xAB, true, new Epoch(4), new LogSlot(7), transfers),
                 "a2"

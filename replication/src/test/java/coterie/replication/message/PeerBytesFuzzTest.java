@@ -45,7 +45,8 @@ class PeerBytesFuzzTest {
             List.of(
                     new Command.Identify(ID),
                     new Command.SetDisk(N1, 7),
-                    new Command.SetBucket("b", BucketProperties.DEFAULT), new Command.SetBucket("t", BucketProperties.DEFAULT.withTtl(60_000)),
+                    new Command.SetBucket("b", BucketProperties.DEFAULT),
+                    new Command.SetBucket("t", BucketProperties.DEFAULT.withTtl(60_000)),
                     new Command.Begin(new RingChange.Join(N2), ADDRESS),
                     new Command.SetMember(N1, 2, "z"),
                     new Command.AddCredential(

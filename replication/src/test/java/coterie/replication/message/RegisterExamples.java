@@ -1,6 +1,5 @@
 package coterie.replication.message;
 
-import coterie.storage.version.Value;
 import coterie.replication.api.Failure;
 import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.StrongOutcome;
@@ -23,6 +22,7 @@ import coterie.ring.PartitionId;
 import coterie.ring.property.Gen;
 import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;
+import coterie.storage.version.Value;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -57,7 +57,10 @@ final class RegisterExamples {
     }
 
     private static Content content(SplittableGenerator random) {
-        return new Content("text/plain", BYTES.from(random), random.nextBoolean() ? Value.NEVER : random.nextLong(Value.MAX_EXPIRY_MILLIS));
+        return new Content(
+                "text/plain",
+                BYTES.from(random),
+                random.nextBoolean() ? Value.NEVER : random.nextLong(Value.MAX_EXPIRY_MILLIS));
     }
 
     private static @Nullable Content maybe(SplittableGenerator random) {

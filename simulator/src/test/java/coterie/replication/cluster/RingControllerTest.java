@@ -433,7 +433,9 @@ class RingControllerTest {
     @Test
     void aRollingRestartChangesTheLeaseOfTheWholeCluster() {
         Rehearsal rehearsal = settled(22, 3);
-        assertThat(rehearsal.life(N1).metadataLog.state().lease()).as("for the default").isEqualTo(LeaseMetadata.DEFAULT);
+        assertThat(rehearsal.life(N1).metadataLog.state().lease())
+                .as("for the default")
+                .isEqualTo(LeaseMetadata.DEFAULT);
 
         for (long nanos : List.of(40 * SECOND, 3 * SECOND)) {
             List.of(N1, N2, N3).forEach(node -> restartWithLease(rehearsal, node, nanos));

@@ -305,7 +305,9 @@ final class ExpiryPlot {
                         .anyMatch(one -> one.node().strongStatus().lostPartitions() > 0);
         require(unfreed() == 0 || hasLoss, unfreed() + " rows stay in the expiry index");
         // That rule counts all repairs, but waits only for the scenario's own keys to converge.
-cluster.findings().violations().stream().filter(one -> one.rule() != Rule.REPAIR_COMES_TO_REST).forEach(one -> violations.add(one.toString()));
+        cluster.findings().violations().stream()
+                .filter(one -> one.rule() != Rule.REPAIR_COMES_TO_REST)
+                .forEach(one -> violations.add(one.toString()));
         return violations;
     }
 
