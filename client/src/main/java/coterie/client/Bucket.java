@@ -71,7 +71,8 @@ public final class Bucket<T> {
      * @return the new expiry time, or empty if the key has no value
      */
     public CompletableFuture<Optional<Instant>> touch(String key, Duration ttl) {
-        return WriteExpiry.touch(client, request("PATCH", key), ttl);
+        return client.send(WriteExpiry.after(ttl).addTo(request("PATCH", key)))
+                .thenApply(WriteExpiry::touched);
     }
 
     /** Reads a key and merges its siblings. A value wins over a concurrent delete. */

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,11 +60,8 @@ record WriteExpiry(@Nullable String ttl, @Nullable Instant at) {
         return Optional.ofNullable(response.header(HEADER)).map(Instant::parse);
     }
 
-    /** Sends a touch, and returns the new expiry, or empty if the key has no value. */
-    static CompletableFuture<Optional<Instant>> touch(
-            Coterie client, Request request, Duration ttl) {
-        return client.send(after(ttl).addTo(request))
-                .thenApply(response ->
-                        response.isAbsent() ? Optional.empty() : of(response.successful()));
+    /** The new expiry after a touch, or empty if the key has no value. */
+    static Optional<Instant> touched(Response response) {
+        return response.isAbsent() ? Optional.empty() : of(response.successful());
     }
 }

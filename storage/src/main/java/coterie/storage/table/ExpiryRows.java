@@ -43,7 +43,7 @@ public final class ExpiryRows {
         Key key = KeyCodec.decodeRecordKey(recordKey);
         try {
             return new ExpiryScan.Entry(
-                    millis, PartitionId.of(Short.toUnsignedInt(recordKey.getShort(0))), key);
+                    millis, new PartitionId(Short.toUnsignedInt(recordKey.getShort(0))), key);
         } catch (IllegalArgumentException impossible) {
             throw new MalformedException(String.valueOf(impossible.getMessage()));
         }

@@ -81,7 +81,7 @@ class StoredBytesFuzzTest {
         byte[] record = KeyCodec.recordKey(new PartitionId(1), KEY);
         fuzz(hint.toBytes(), KeyCodec::decodeHintKey);
         fuzz(record, KeyCodec::decodeRecordKey);
-        fuzz(ExpiryRows.key(true, 7, record), row -> ExpiryRows.decode(row.array()));
+        Fuzz.bytes(_ -> ExpiryRows.key(true, 7, record), ExpiryRows::decode, MalformedException.class);
         fuzz(
                 ByteBuffer.allocate(14 + record.length)
                         .putLong(1)
