@@ -182,8 +182,7 @@ public class BadInputTest {
         assertProblem(post, 405, "method-not-allowed", "POST", "GET, HEAD, PUT, PATCH, DELETE");
         assertThat(post.header("Allow")).isEqualTo("GET, HEAD, PUT, PATCH, DELETE");
         assertThat(api.request("PUT", "/v1/kv/b").header("Allow")).isEqualTo("GET, HEAD, DELETE");
-        assertThat(api.request("DELETE", "/v1/cluster").header("Allow"))
-                .isEqualTo("GET, HEAD, DELETE");
+        assertThat(api.request("DELETE", "/v1/cluster").header("Allow")).isEqualTo("GET, HEAD");
         assertThat(api.request("GET", "/v1/cluster/cancel").header("Allow")).isEqualTo("POST");
         assertThat(api.request("FOO", "/v1/kv/b/k").status()).isEqualTo(405);
     }

@@ -28,6 +28,7 @@ import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 
 /**
  * Clients of expiring ordinary keys, strong keys and transactions in a simulation with random
@@ -39,6 +40,9 @@ final class ExpiryPlot {
 
     /** The error of cluster time here: the delay of a report and of a grant, and drift. */
     private static final long ERROR_MILLIS = 4_000;
+
+    /** After these turns of 5 s, tombstones have been purged. */
+    private static final int PURGE_TURNS = 12;
 
     private static final List<Key> PAIR = List.of(key("left"), key("right"));
 
@@ -296,10 +300,14 @@ final class ExpiryPlot {
             machine.setClockSkewMillis(0);
             machine.start();
         }
-        for (int turn = 0; turn < 40 && unfreed() > 0; turn++) {
+        for (int turn = 0; turn < 40 && (turn < PURGE_TURNS || unfreed() > 0); turn++) {
             cluster.schedule().time().advance(5 * SECOND_NANOS);
             cluster.servers().forEach(one -> one.node().startRound(_ -> {}));
         }
+        Node node = cluster.servers().getFirst().node();
+        written.keySet().forEach(key -> readOnce(node, key));
+        IntStream.range(0, 3).forEach(hot -> read(node, key("hot" + hot), _ -> {}));
+        cluster.schedule().time().advance(TIMEOUT_NANOS);
         boolean hasLoss =
                 cluster.servers().stream()
                         .anyMatch(one -> one.node().strongStatus().lostPartitions() > 0);

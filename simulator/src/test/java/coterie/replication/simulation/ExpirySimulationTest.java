@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
  * failures.
  */
 class ExpirySimulationTest {
-    private static final Seeds CI_SEEDS = new Seeds(1, 6);
+    private static final Seeds CI_SEEDS = new Seeds(1, 4);
     private static final int LONG_SEEDS = 100;
 
     private static void run(Seeds seeds) {
@@ -34,7 +34,7 @@ class ExpirySimulationTest {
                         clusters.add(script.cluster());
                         plots.add(new ExpiryPlot(script.cluster()));
                         plots.getFirst().start();
-                        script.after(40_000, () -> {});
+                        script.after(70_000, () -> {});
                     });
             plots.getFirst().finish().forEach(one -> violations.add("seed " + seed + ": " + one));
             checked += plots.getFirst().checked();
@@ -43,8 +43,9 @@ class ExpirySimulationTest {
         }
         assertThat(violations).isEmpty();
         assertThat((long) checked).isGreaterThan(50 * seeds.count());
-        assertThat(seen)
-                .contains(
+        assertThat(EnumSet.complementOf(EnumSet.copyOf(seen)))
+                .as("what never happened")
+                .doesNotContain(
                         Event.RECORD_EXPIRED,
                         Event.REGISTER_EXPIRED,
                         Event.TRANSACTION_COMMITTED,

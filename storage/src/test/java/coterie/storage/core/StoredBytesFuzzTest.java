@@ -81,7 +81,8 @@ class StoredBytesFuzzTest {
         byte[] record = KeyCodec.recordKey(new PartitionId(1), KEY);
         fuzz(hint.toBytes(), KeyCodec::decodeHintKey);
         fuzz(record, KeyCodec::decodeRecordKey);
-        Fuzz.bytes(_ -> ExpiryRows.key(true, 7, record), ExpiryRows::decode, MalformedException.class);
+        Fuzz.bytes(
+                _ -> ExpiryRows.key(true, 7, record), ExpiryRows::decode, MalformedException.class);
         fuzz(
                 ByteBuffer.allocate(14 + record.length)
                         .putLong(1)
