@@ -19,6 +19,27 @@ class ExpirySimulationTest {
     private static final Seeds CI_SEEDS = new Seeds(1, 4);
     private static final int LONG_SEEDS = 100;
 
+    /** Without the usual clients, whose tombstones would keep directories from being restored. */
+    private static Scenario scenario(long seed) {
+        Scenario all = Scenario.ofChanges(seed, seed % 2 == 0 ? 2 : 0, PlantedFault.NONE);
+        return new Scenario(
+                seed,
+                all.ring(),
+                all.shards(),
+                all.keys(),
+                0,
+                0,
+                all.thinkNanos(),
+                all.requestsInFlight(),
+                all.siblings(),
+                all.weather(),
+                all.troubles(),
+                all.pace(),
+                all.upkeep(),
+                all.turnover(),
+                all.fault());
+    }
+
     private static void run(Seeds seeds) {
         List<String> violations = new ArrayList<>();
         Set<Event> seen = EnumSet.noneOf(Event.class);
@@ -28,7 +49,7 @@ class ExpirySimulationTest {
             List<ExpiryPlot> plots = new ArrayList<>();
             List<SimulatedCluster> clusters = new ArrayList<>();
             Simulation.runUntilHealing(
-                    Scenario.ofChanges(seed, seed % 2 == 0 ? 2 : 0, PlantedFault.NONE),
+                    scenario(seed),
                     (_, _, _) -> {},
                     script -> {
                         clusters.add(script.cluster());
