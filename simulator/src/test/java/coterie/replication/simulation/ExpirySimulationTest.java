@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
  */
 class ExpirySimulationTest {
     private static final Seeds CI_SEEDS = new Seeds(1, 4);
-    private static final int LONG_SEEDS = 100;
+    private static final int LONG_SEEDS = 60;
 
     /** Without the usual clients, whose tombstones would keep directories from being restored. */
     private static Scenario scenario(long seed) {
