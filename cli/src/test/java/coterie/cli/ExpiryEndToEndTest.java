@@ -50,26 +50,25 @@ class ExpiryEndToEndTest {
             BlockingBucket<String> bucket =
                     client.bucket("b", Codec.TEXT, (one, _) -> one).blocking();
             Versioned<String> written = bucket.expiring(HOUR).add("k", "v");
-            assertThat(written.expiresAt().orElseThrow())
-                    .isAfter(Instant.now().plus(HOUR.dividedBy(2)));
+            Instant first = bucket.expiresAt("k").orElseThrow();
+            assertThat(first).isAfter(Instant.now().plus(HOUR.dividedBy(2)));
             assertThat(bucket.get("k")).isEqualTo(written);
             assertThat(bucket.touch("k", HOUR.multipliedBy(2)))
-                    .isEqualTo(bucket.get("k").expiresAt())
-                    .isNotEqualTo(written.expiresAt());
+                    .isEqualTo(bucket.expiresAt("k"))
+                    .isNotEqualTo(Optional.of(first));
             assertThat(bucket.touch("missing", HOUR)).isEmpty();
             bucket.expiringAt(FUTURE).add("k", "v");
-            assertThat(bucket.get("k").expiresAt()).contains(FUTURE);
+            assertThat(bucket.expiresAt("k")).contains(FUTURE);
             bucket.expiringAt(Instant.EPOCH).put(bucket.get("k"), "gone");
             assertThat(bucket.get("k").value()).isEmpty();
 
             Bucket<String> lasting = bucket.expiringAt(FUTURE).async();
-            assertThat(client.batch().add(lasting, "x", "v").get(lasting, "x").send().join())
-                    .allSatisfy(
-                            result -> assertThat(result.get(lasting).expiresAt()).contains(FUTURE));
+            client.batch().add(lasting, "x", "v").sendOrFail().join();
+            assertThat(bucket.expiresAt("x")).contains(FUTURE);
 
             BlockingStrongBucket<String> strong = client.strongBucket("b", Codec.TEXT).blocking();
             assertThat(strong.expiring(HOUR).put("k", "v")).isEqualTo(strong.get("k"));
-            assertThat(strong.touch("k", HOUR)).isPresent().isEqualTo(strong.get("k").expiresAt());
+            assertThat(strong.touch("k", HOUR)).isPresent().isEqualTo(strong.expiresAt("k"));
             client.transact(
                             List.of(strong.key("k"), strong.key("gone")),
                             tx -> {
@@ -77,9 +76,8 @@ class ExpiryEndToEndTest {
                                 tx.put(strong.expiringAt(Instant.EPOCH).key("gone"), "w");
                             })
                     .join();
-            assertThat(strong.snapshot("k", "gone"))
-                    .extracting(Versioned::expiresAt)
-                    .containsExactly(Optional.of(FUTURE), Optional.empty());
+            assertThat(strong.expiresAt("k")).contains(FUTURE);
+            assertThat(strong.get("gone").value()).isEmpty();
         }
     }
 

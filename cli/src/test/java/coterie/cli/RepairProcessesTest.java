@@ -143,7 +143,9 @@ class RepairProcessesTest {
                             !cluster.reaches(0, 2)
                                     && !cluster.reaches(1, 3)
                                     && !cluster.reaches(2, 0)
-                                    && !cluster.reaches(3, 1));
+                                    && !cluster.reaches(3, 1)
+                                    && cluster.reaches(0, 1)
+                                    && cluster.reaches(3, 2));
             write(cluster.client(0), "left", keys);
             write(cluster.client(3), "right", keys);
             inParallel(

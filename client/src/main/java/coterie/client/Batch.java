@@ -112,13 +112,13 @@ public final class Batch {
     public static final class Result {
 
         private final Item item;
-        private final List<Versioned<byte[]>> values;
+        private final List<byte[]> values;
         private final @Nullable String context;
         private final @Nullable CoterieException failure;
 
         Result(
                 Item item,
-                List<Versioned<byte[]>> values,
+                List<byte[]> values,
                 @Nullable String context,
                 @Nullable CoterieException failure) {
             this.item = item;
@@ -153,7 +153,7 @@ public final class Batch {
                                 + "'");
             }
             requireSuccess();
-            return bucket.merged(item.key(), values, context);
+            return bucket.merged(item.key(), values.stream(), context);
         }
 
         private void requireSuccess() {

@@ -10,13 +10,11 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -137,7 +135,6 @@ final class BatchSender {
     private static Result result(Item item, byte[] line) throws IOException {
         int status = 0;
         String context = null;
-        Instant expiresAt = null;
         JsonNode problem = null;
         try (JsonParser parser = DocumentCodec.JSON.createParser(line)) {
             parser.nextToken();
@@ -147,7 +144,6 @@ final class BatchSender {
                 switch (name) {
                     case "status" -> status = parser.getIntValue();
                     case "context" -> context = parser.getText();
-                    case "expiresAt" -> expiresAt = Instant.parse(parser.getText());
                     case "problem" -> problem = parser.readValueAsTree();
                     default -> parser.skipChildren();
                 }
@@ -164,16 +160,15 @@ final class BatchSender {
                     null,
                     CoterieException.of(status, problem, item.isRead(), false));
         }
-        return new Result(item, values(item.value(), expiresAt, line), context, null);
+        return new Result(item, values(item.value(), line), context, null);
     }
 
-    private static List<Versioned<byte[]>> values(
-            byte @Nullable [] written, @Nullable Instant expiresAt, byte[] line) {
+    private static List<byte[]> values(byte @Nullable [] written, byte[] line) {
         return written != null
-                ? List.of(
-                        new Versioned<>(
-                                "", Optional.of(written), null, Optional.ofNullable(expiresAt)))
-                : DocumentCodec.entries(line);
+                ? List.of(written)
+                : DocumentCodec.entries(line).stream()
+                        .flatMap(sibling -> sibling.value().stream())
+                        .toList();
     }
 
     /** A request is not retried after a later one for its key has run, since they would swap. */

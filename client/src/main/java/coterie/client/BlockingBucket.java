@@ -77,6 +77,11 @@ public final class BlockingBucket<T> {
         return bucket.neverExpiring().blocking();
     }
 
+    /** See {@link Bucket#expiresAt}. */
+    public Optional<Instant> expiresAt(String key) {
+        return await(bucket.expiresAt(key));
+    }
+
     /** See {@link Bucket#touch}. */
     public Optional<Instant> touch(String key, Duration ttl) {
         return await(bucket.touch(key, ttl));

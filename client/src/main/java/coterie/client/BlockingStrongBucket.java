@@ -93,6 +93,11 @@ public final class BlockingStrongBucket<T> {
         return bucket.neverExpiring().blocking();
     }
 
+    /** See {@link StrongBucket#expiresAt}. */
+    public Optional<Instant> expiresAt(String key) {
+        return await(bucket.expiresAt(key));
+    }
+
     /** See {@link StrongBucket#touch}. */
     public Optional<Instant> touch(String key, Duration ttl) {
         return await(bucket.touch(key, ttl));

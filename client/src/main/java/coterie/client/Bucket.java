@@ -2,11 +2,11 @@ package coterie.client;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BinaryOperator;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,7 +72,14 @@ public final class Bucket<T> {
      */
     public CompletableFuture<Optional<Instant>> touch(String key, Duration ttl) {
         return client.send(WriteExpiry.after(ttl).addTo(request("PATCH", key)))
-                .thenApply(WriteExpiry::touched);
+                .thenApply(WriteExpiry::reported);
+    }
+
+    /**
+     * Reads when a key's value expires. The result is empty if it does not, or there is no value.
+     */
+    public CompletableFuture<Optional<Instant>> expiresAt(String key) {
+        return client.send(request("GET", key)).thenApply(WriteExpiry::reported);
     }
 
     /** Reads a key and merges its siblings. A value wins over a concurrent delete. */
@@ -81,29 +88,18 @@ public final class Bucket<T> {
                 .thenApply(response -> merged(key, siblings(response), response.header(CONTEXT)));
     }
 
-    Versioned<T> merged(String key, List<Versioned<byte[]>> siblings, @Nullable String context) {
-        List<Versioned<byte[]>> live =
-                siblings.stream().filter(one -> one.value().isPresent()).toList();
-        Optional<Instant> expiresAt =
-                live.stream()
-                        .map(one -> one.expiresAt().orElse(Instant.MAX))
-                        .max(Instant::compareTo)
-                        .filter(Instant.MAX::isAfter);
-        return new Versioned<>(
-                key,
-                live.stream().map(one -> codec.decode(one.value().orElseThrow())).reduce(merge),
-                context,
-                expiresAt);
+    Versioned<T> merged(String key, Stream<byte[]> siblings, @Nullable String context) {
+        return new Versioned<>(key, siblings.map(codec::decode).reduce(merge), context);
     }
 
-    private static List<Versioned<byte[]>> siblings(Response response) {
+    private static Stream<byte[]> siblings(Response response) {
         if (response.isAbsent()) {
-            return List.of();
+            return Stream.empty();
         }
         byte[] body = response.successful().body();
         return response.status() == 300
-                ? DocumentCodec.entries(body)
-                : List.of(new Versioned<>("", Optional.of(body), null, WriteExpiry.of(response)));
+                ? DocumentCodec.entries(body).stream().flatMap(sibling -> sibling.value().stream())
+                : Stream.of(body);
     }
 
     /**
@@ -124,8 +120,7 @@ public final class Bucket<T> {
                         new Versioned<>(
                                 seen.key(),
                                 Optional.of(value),
-                                response.header(CONTEXT),
-                                expiry.confirmedBy(response)));
+                                expiry.confirmed(response).header(CONTEXT)));
     }
 
     /** Writes without a read. The value becomes a sibling of any existing one. */

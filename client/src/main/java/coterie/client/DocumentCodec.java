@@ -10,7 +10,6 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.Charset;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -68,13 +67,11 @@ final class DocumentCodec {
         byte[] value = null;
         String version = null;
         String type = "";
-        Instant expiresAt = null;
         while (parser.nextToken() == JsonToken.FIELD_NAME) {
             String name = parser.currentName();
             parser.nextToken();
             switch (name) {
                 case "version" -> version = parser.getText();
-                case "expiresAt" -> expiresAt = Instant.parse(parser.getText());
                 case "contentType" -> type = parser.getText();
                 case "base64" -> value = parser.getBinaryValue();
                 case "text" -> {
@@ -90,8 +87,7 @@ final class DocumentCodec {
                 default -> parser.skipChildren();
             }
         }
-        return new Versioned<>(
-                "", Optional.ofNullable(value), version, Optional.ofNullable(expiresAt));
+        return new Versioned<>("", Optional.ofNullable(value), version);
     }
 
     /** With the blanks around it, which are the value's. */

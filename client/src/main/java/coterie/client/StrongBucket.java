@@ -69,7 +69,14 @@ public final class StrongBucket<T> {
      */
     public CompletableFuture<Optional<Instant>> touch(String key, Duration ttl) {
         return client.send(WriteExpiry.after(ttl).addTo(request("PATCH", key)))
-                .thenApply(WriteExpiry::touched);
+                .thenApply(WriteExpiry::reported);
+    }
+
+    /**
+     * Reads when a key's value expires. The result is empty if it does not, or there is no value.
+     */
+    public CompletableFuture<Optional<Instant>> expiresAt(String key) {
+        return client.send(request("GET", key)).thenApply(WriteExpiry::reported);
     }
 
     /** Reads a key. */
@@ -81,8 +88,7 @@ public final class StrongBucket<T> {
                                 response.isAbsent()
                                         ? null
                                         : codec.decode(response.successful().body()),
-                                response,
-                                WriteExpiry.of(response)));
+                                response));
     }
 
     /** Reads the keys at one moment; the list is in their order. */
@@ -94,8 +100,7 @@ public final class StrongBucket<T> {
                                         new Versioned<>(
                                                 one.key(),
                                                 one.value().map(codec::decode),
-                                                one.version(),
-                                                one.expiresAt()))
+                                                one.version()))
                                 .collect(Collectors.toCollection(ArrayList::new)));
     }
 
@@ -112,10 +117,7 @@ public final class StrongBucket<T> {
                             DocumentCodec.entries(response.successful().body())) {
                         all.add(
                                 new Versioned<>(
-                                        keys.get(all.size()).key(),
-                                        one.value(),
-                                        one.version(),
-                                        one.expiresAt()));
+                                        keys.get(all.size()).key(), one.value(), one.version()));
                     }
                     return all;
                 });
@@ -209,19 +211,16 @@ public final class StrongBucket<T> {
                         versioned(
                                 key,
                                 value,
-                                response.successful(),
-                                value == null ? Optional.empty() : expiry.confirmedBy(response)));
+                                value == null
+                                        ? response.successful()
+                                        : expiry.confirmed(response)));
     }
 
-    private Versioned<T> versioned(
-            String key, @Nullable T value, Response response, Optional<Instant> expiresAt) {
+    private Versioned<T> versioned(String key, @Nullable T value, Response response) {
         // A proxy may have put W/ before the tag.
         String tag = response.header("ETag");
         return new Versioned<>(
-                key,
-                Optional.ofNullable(value),
-                tag == null ? null : tag.replaceAll("^W/|\"", ""),
-                expiresAt);
+                key, Optional.ofNullable(value), tag == null ? null : tag.replaceAll("^W/|\"", ""));
     }
 
     private Request request(String method, String key) {

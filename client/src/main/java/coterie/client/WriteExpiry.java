@@ -1,5 +1,6 @@
 package coterie.client;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.time.Duration;
 import java.time.Instant;
@@ -41,11 +42,11 @@ record WriteExpiry(@Nullable String ttl, @Nullable Instant at) {
     }
 
     /**
-     * The expiry of a written value. A node of version 0.2.0 ignores the headers without an error.
+     * Returns the response to a write, unless it has failed or lost its expiry. A node of version
+     * 0.2.0 ignores the headers without an error.
      */
-    Optional<Instant> confirmedBy(Response response) {
-        Optional<Instant> expiresAt = of(response.successful());
-        if (expiresAt.isEmpty() && !equals(OF_BUCKET) && !equals(NONE)) {
+    Response confirmed(Response response) {
+        if (of(response.successful()).isEmpty() && !equals(OF_BUCKET) && !equals(NONE)) {
             throw new CoterieException(
                     response.status(),
                     "unsupported",
@@ -53,15 +54,28 @@ record WriteExpiry(@Nullable String ttl, @Nullable Instant at) {
                     true,
                     null);
         }
-        return expiresAt;
+        return response;
     }
 
-    static Optional<Instant> of(Response response) {
+    private static Optional<Instant> of(Response response) {
         return Optional.ofNullable(response.header(HEADER)).map(Instant::parse);
     }
 
-    /** The new expiry after a touch, or empty if the key has no value. */
-    static Optional<Instant> touched(Response response) {
-        return response.isAbsent() ? Optional.empty() : of(response.successful());
+    /** The expiry that a read or a touch reports. Of siblings, it is that of the last to expire. */
+    static Optional<Instant> reported(Response response) {
+        if (response.status() != 300) {
+            return response.isAbsent() ? Optional.empty() : of(response.successful());
+        }
+        Instant last = Instant.MIN;
+        for (JsonNode sibling : response.json().path("siblings")) {
+            if (sibling.has("contentType")) {
+                Instant at =
+                        sibling.has("expiresAt")
+                                ? Instant.parse(sibling.get("expiresAt").asText())
+                                : Instant.MAX;
+                last = at.isAfter(last) ? at : last;
+            }
+        }
+        return Optional.of(last).filter(Instant.MAX::isAfter);
     }
 }

@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /** What the pages and the sources point to is there. */
-class LatencyProfileTest {
+class LinksTest {
 
     /** A path of the manual, but not the end of an address on the web. */
     private static final Pattern DOCS_PATH =
