@@ -20,7 +20,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** How a connection bears clients that are quicker than their answers, and slower. */
-class HttpClientsTest {
+class ConnectionsTest {
 
     private static final int MANY = 5_000;
     private static final long FULL_MILLIS = 1_000;

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the shard does when its map, its queue or its state is not as it should be. */
-final class GrowthBenchmarkTest {
+final class MapGrowthTest {
 
     private static final StorageSettings SETTINGS = StorageSettings.defaults(1).withReserveBytes(0);
     private static final int VALUE_BYTES = 32 << 10;

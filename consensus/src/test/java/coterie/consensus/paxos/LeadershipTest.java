@@ -16,7 +16,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Who leads, as members hear of it that do not vote. */
-class ElectionTimerTest {
+class LeadershipTest {
 
     private static final Generation G = Generation.FIRST;
     private static final LogSlot S = LogSlot.FIRST;
