@@ -70,6 +70,8 @@ public record RequestFilter(BrowserGuard browsers, Authentication authentication
     }
 
     /**
+     * Checks that the caller has a role on a bucket.
+     *
      * @throws RequestRejectedException unless the caller has the role on the bucket
      */
     public static void require(HttpExchange exchange, Grant.Role role, String bucket) {
