@@ -15,6 +15,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -23,6 +24,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.ToIntFunction;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -97,6 +99,7 @@ class MixedClusterTest {
                 assertThat(cluster.join(3, 0).line()).startsWith("ready ");
                 await("n4 is active", () -> activeMembers(cluster, 2) == 4);
                 assertThat(version(cluster, 0)).isNotEqualTo(version(cluster, 3));
+                assertImportAndExportAgree(cluster, 0, 3);
                 writeThroughAll(cluster, "joined", 0, 1, 2, 3);
 
                 restart(cluster, load, 0, null);
@@ -168,6 +171,32 @@ class MixedClusterTest {
                                     .status();
             await("the previous token is revoked", () -> atOldNode.applyAsInt(first) == 401);
             assertThat(atOldNode.applyAsInt(second)).isEqualTo(200);
+        }
+    }
+
+    /** The old node gets single requests, and the new one batches. */
+    private void assertImportAndExportAgree(PartitionableCluster cluster, int old, int upgraded)
+            throws IOException {
+        Path rows =
+                Files.write(
+                        directory.resolve("rows"),
+                        IntStream.range(0, 300).mapToObj(i -> "{\"id\":" + i + "}").toList());
+        for (int node : List.of(old, upgraded)) {
+            String bucket = "imported" + node;
+            assertThat(
+                            Ended.of(
+                                            "import",
+                                            bucket,
+                                            rows.toString(),
+                                            "--key-field=id",
+                                            "--url",
+                                            cluster.url(node))
+                                    .err())
+                    .contains("300 stored");
+            String exported = Ended.of("export", bucket, "--url", cluster.url(old)).printed();
+            assertThat(exported.lines()).hasSize(300);
+            assertThat(Ended.of("export", bucket, "--url", cluster.url(upgraded)).printed())
+                    .isEqualTo(exported);
         }
     }
 
