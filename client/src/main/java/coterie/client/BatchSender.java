@@ -92,7 +92,7 @@ final class BatchSender {
                 .thenCompose(again ->
                         again.isEmpty() || attempt >= client.attempts()
                                 ? CompletableFuture.completedFuture(null)
-                                : Threads.pause(RETRY_PAUSE.plus(Backoff.afterFailure(attempt)))
+                                : Threads.pause(RETRY_PAUSE.plus(RetryPauses.afterFailure(attempt)))
                                         .thenCompose(paused -> send(again, attempt + 1)));
     }
 

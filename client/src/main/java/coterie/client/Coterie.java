@@ -273,7 +273,7 @@ public final class Coterie implements AutoCloseable {
     public CompletableFuture<Void> transact(
             List<? extends StrongKey<?>> keys, Consumer<TransactionScope> body) {
         List<? extends StrongKey<?>> distinct = keys.stream().distinct().toList();
-        return Backoff.retryConflicts(
+        return RetryPauses.retryConflicts(
                 () -> TransactionScope.attempt(forStrongKeys(), distinct, body));
     }
 

@@ -140,7 +140,7 @@ public final class Lock implements AutoCloseable {
                                                         && problem.status() == 409) {
                                                     lost(problem, onLoss);
                                                 } else {
-                                                    renewAfter(Backoff.afterFailure(1), onLoss);
+                                                    renewAfter(RetryPauses.afterFailure(1), onLoss);
                                                 }
                                             });
                         });

@@ -268,7 +268,7 @@ final class RequestDispatcher {
                     && mayRetry(response.problem())
                     && wait.compareTo(LONGEST_RETRY_AFTER) <= 0) {
                 // It concerns this node, so another one may be tried sooner.
-                Duration pause = Backoff.afterFailure(made);
+                Duration pause = RetryPauses.afterFailure(made);
                 if (!wait.isZero()) {
                     retryAfterNanos.put(node, System.nanoTime() + wait.plus(pause).toNanos());
                 }
@@ -301,7 +301,7 @@ final class RequestDispatcher {
                             cause,
                             isInDoubt || !(wasNotSent || isRead));
             if (mayRetry(silence)) {
-                retryIn(Backoff.afterFailure(made));
+                retryIn(RetryPauses.afterFailure(made));
             } else {
                 fail(silence);
             }

@@ -155,7 +155,7 @@ public final class StrongBucket<T> {
      * again, for about half a minute.
      */
     public CompletableFuture<Versioned<T>> update(String key, Function<Optional<T>, T> change) {
-        return Backoff.retryConflicts(
+        return RetryPauses.retryConflicts(
                 () -> get(key).thenCompose(read -> put(read, change.apply(read.value()))));
     }
 

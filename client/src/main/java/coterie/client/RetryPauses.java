@@ -6,12 +6,12 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
 
 /** The pauses between attempts. They are random, so that clients do not retry together. */
-final class Backoff {
+final class RetryPauses {
 
     /** With the pauses below, a key must be contended for about half a minute. */
     private static final int MAX_CONFLICTS = 64;
 
-    private Backoff() {}
+    private RetryPauses() {}
 
     /** The pause after a failed attempt, counted from 1. */
     static Duration afterFailure(int attempt) {
