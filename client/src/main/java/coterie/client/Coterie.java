@@ -283,8 +283,8 @@ public final class Coterie implements AutoCloseable {
     }
 
     /** Begins a request for a lock that renews itself. */
-    public LockRequest lock(String name) {
-        return new LockRequest(this, name);
+    public LockBuilder lock(String name) {
+        return new LockBuilder(this, name);
     }
 
     /**

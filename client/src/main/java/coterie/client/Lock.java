@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
- * An acquired lock. One from {@link LockRequest#acquire} renews itself until it is released; one
+ * An acquired lock. One from {@link LockBuilder#acquire} renews itself until it is released; one
  * from {@link Coterie#lock(String, String, Duration)} expires unless {@link #renew} is called in
  * time. Any holder can be paused past its lease, so write through {@link #fenced}.
  */

@@ -13,7 +13,7 @@ import java.util.function.Consumer;
  * }
  * }</pre>
  */
-public final class LockRequest {
+public final class LockBuilder {
 
     /** The longest wait that a node allows for one request. */
     private static final Duration MAX_WAIT = Duration.ofSeconds(50);
@@ -25,25 +25,25 @@ public final class LockRequest {
     private Duration wait = Duration.ZERO;
     private Consumer<CoterieException> onLoss = cause -> {};
 
-    LockRequest(Coterie client, String name) {
+    LockBuilder(Coterie client, String name) {
         this.client = client;
         this.name = name;
     }
 
     /** Sets the name that other clients see as the holder. The default has the process id. */
-    public LockRequest owner(String text) {
+    public LockBuilder owner(String text) {
         owner = text;
         return this;
     }
 
     /** Sets how long the lock outlives a holder that died, from 1 s to 1 h. The default is 10 s. */
-    public LockRequest ttl(Duration time) {
+    public LockBuilder ttl(Duration time) {
         ttl = time;
         return this;
     }
 
     /** Sets how long to wait for another holder. By default, the request does not wait. */
-    public LockRequest waitUpTo(Duration time) {
+    public LockBuilder waitUpTo(Duration time) {
         if (time.isNegative()) {
             throw new IllegalArgumentException(
                     "the wait is " + time + ", but must not be negative");
@@ -56,7 +56,7 @@ public final class LockRequest {
      * Sets what to do if the lock is lost or cannot be renewed in time. It runs at most once, on a
      * thread of its own, and not after a release.
      */
-    public LockRequest onLoss(Consumer<CoterieException> callback) {
+    public LockBuilder onLoss(Consumer<CoterieException> callback) {
         onLoss = callback;
         return this;
     }
